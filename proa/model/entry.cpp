@@ -21,6 +21,15 @@ bool same_entry(const Entry& a, const Entry& b) {
          equal(a.extensions, b.extensions);
 }
 
+void EntryRuns::push_back(EntryRun run) {
+  if (empty()) {
+    only_ = std::move(run);
+    return;
+  }
+  if (several_.empty()) several_.push_back(std::exchange(only_, {}));
+  several_.push_back(std::move(run));
+}
+
 EntryView::EntryView(std::shared_ptr<const EntryBlock> block) {
   const auto count = static_cast<std::uint32_t>(block->entries.size());
   append(EntryRun{.block = std::move(block), .begin = 0, .end = count});
@@ -43,15 +52,9 @@ const Entry& EntryView::back() const {
 void EntryView::append(EntryRun run) {
   if (run.begin == run.end) return;
   PROA_ASSERT(empty() || run.entries().front().index == next(last_index()));
-  const bool is_first = empty();
   size_ += run.end - run.begin;
   encoded_bytes_ += encoded_bytes_of(run.entries());
-  if (is_first) {
-    only_ = std::move(run);
-    return;
-  }
-  if (several_.empty()) several_.push_back(std::exchange(only_, {}));
-  several_.push_back(std::move(run));
+  runs_.push_back(std::move(run));
 }
 
 void EntryView::append(const EntryView& other) {

@@ -1,10 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <span>
-#include <stdexcept>
 #include <vector>
 
 #include "proa/base/bytes.hpp"
@@ -90,17 +90,35 @@ struct EntryRun {
   }
 };
 
-/// The parts of an EntryView, in order. Valid as long as the view is not changed.
-struct EntryRuns : std::span<const EntryRun> {
-  using std::span<const EntryRun>::span;
-  // NOLINTNEXTLINE(google-explicit-constructor): EntryView::runs() used to return a vector
-  operator std::vector<EntryRun>() const { return {begin(), end()}; }
-  auto cbegin() const { return begin(); }
-  auto cend() const { return end(); }
+/// The parts of an EntryView, in order. Reads like a vector, but holds a single run without heap
+/// memory.
+class EntryRuns {
+ public:
+  using value_type = EntryRun;
+
+  bool empty() const { return only_.block == nullptr && several_.empty(); }
+  std::size_t size() const { return only_.block == nullptr ? several_.size() : 1; }
+  const EntryRun* data() const { return several_.empty() ? &only_ : several_.data(); }
+  const EntryRun* begin() const { return data(); }
+  const EntryRun* end() const { return data() + size(); }
+  const EntryRun* cbegin() const { return begin(); }
+  const EntryRun* cend() const { return end(); }
+  auto rbegin() const { return std::make_reverse_iterator(end()); }
+  auto rend() const { return std::make_reverse_iterator(begin()); }
+  const EntryRun& front() const { return *begin(); }
+  const EntryRun& back() const { return *rbegin(); }
+  const EntryRun& operator[](std::size_t position) const { return data()[position]; }
   const EntryRun& at(std::size_t position) const {
-    if (position >= size()) throw std::out_of_range{"EntryRuns::at"};
-    return (*this)[position];
+    return position == 0 && !empty() ? front() : several_.at(position);
   }
+  // NOLINTNEXTLINE(google-explicit-constructor): programs pass EntryView::runs() as a vector
+  operator std::vector<EntryRun>() const { return {begin(), end()}; }
+
+  void push_back(EntryRun run);  ///< its block must not be null
+
+ private:
+  EntryRun only_ = {};
+  std::vector<EntryRun> several_ = {};
 };
 
 /// Consecutive entries from one block or several. Copies share the blocks. Threads: any may use a
@@ -110,17 +128,14 @@ class EntryView {
   EntryView() = default;
   explicit EntryView(std::shared_ptr<const EntryBlock> block);
 
-  bool empty() const { return only_.block == nullptr && several_.empty(); }
+  bool empty() const { return runs_.empty(); }
   std::size_t size() const { return size_; }
   std::size_t encoded_bytes() const { return encoded_bytes_; }  ///< of all entries, without framing
   LogIndex first_index() const;                                 ///< 0 if empty
   LogIndex last_index() const;                                  ///< 0 if empty
   const Entry& front() const;
   const Entry& back() const;
-  EntryRuns runs() const {
-    if (!several_.empty()) return EntryRuns{several_};
-    return {&only_, empty() ? std::size_t{0} : std::size_t{1}};
-  }
+  const EntryRuns& runs() const { return runs_; }
 
   /// Adds entries at the end; their first index must follow last_index. Ignores an empty run.
   void append(EntryRun run);
@@ -144,8 +159,7 @@ class EntryView {
   friend bool operator==(const EntryView& a, const EntryView& b);
 
  private:
-  EntryRun only_ = {};  ///< if there is one run, which needs no memory of its own
-  std::vector<EntryRun> several_ = {};
+  EntryRuns runs_;
   std::size_t size_ = 0;
   std::size_t encoded_bytes_ = 0;
 };

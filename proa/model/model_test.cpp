@@ -121,6 +121,18 @@ TEST(EntryView, SelectsEntriesFromSeveralBlocks) {
   EXPECT_TRUE(view.sub({LogIndex{7}, LogIndex{6}}).empty());
 }
 
+TEST(EntryView, ACopyOfItsRunsOutlivesIt) {
+  EntryView view{block(5, 3)};
+  const auto one = view.runs();
+  view.append(EntryView{block(8, 3)});
+  const std::vector<EntryRun> both = view.runs();
+  view = {};
+  ASSERT_EQ(one.size(), 1U);
+  EXPECT_EQ(one.at(0).entries().front().index, LogIndex{5});
+  ASSERT_EQ(both.size(), 2U);
+  EXPECT_EQ(both.back().entries().front().index, LogIndex{8});
+}
+
 TEST(EntryView, LimitsAPrefixByEntriesAndBytesButNeverToNone) {
   EntryView view{block(1, 4)};
   EXPECT_EQ(view.prefix(3, 1000).size(), 3U);
