@@ -154,7 +154,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void leave_if_due();
   void stop();
   void drain_lanes();
-  void fail_running_calls();
+  void fail_committed();
   void end();
   bool running() const { return life_ == Life::running; }
 

@@ -84,7 +84,8 @@ void Driver::shut_down(Promise<void> done) {
 }
 
 /// Waits for the tasks on the lanes, because they use the stores. The disk or the state machine may
-/// hang, so callers do not wait for ever.
+/// hang, so callers of commands do not wait for ever. A query may refer to the variables of its
+/// caller, who therefore waits until it has run.
 void Driver::drain_lanes() {
   leave_by_.arm(parts_.runtime->now() + parts_.config.election_timeout * kHandOverTimeouts);
   for (LaneExecutor* lane :
@@ -102,7 +103,8 @@ void Driver::drain_lanes() {
 void Driver::end() {
   life_ = Life::ended;
   leave_by_.disarm();
-  fail_running_calls();
+  fail_committed();
+  callers_.refuse(queries_.take_running(), shutdown_error(Outcome::not_executed));
   at_turn_end([listener = listener_, waiting = std::exchange(shutdown_waits_, {})]() mutable {
     listener->on_end();
     for (Promise<void>& promise : waiting)
@@ -110,10 +112,7 @@ void Driver::end() {
   });
 }
 
-void Driver::fail_running_calls() {
-  callers_.fail_entries_from({}, shutdown_error(Outcome::unknown));
-  callers_.refuse(queries_.take_running(), shutdown_error(Outcome::not_executed));
-}
+void Driver::fail_committed() { callers_.fail_entries_from({}, shutdown_error(Outcome::unknown)); }
 
 void Driver::close() {
   if (parts_.runtime->ended()) return requests_.drop_all();

@@ -63,5 +63,11 @@ TEST_F(ThrowingStateMachine, EndsTheProcessAndLeavesTheReasonInTheLog) {
   EXPECT_DEATH(run(), "logged: .*its apply threw: out of cheese");
 }
 
+TEST_F(ThrowingStateMachine, InAQueryEndsTheProcessWithTheReason) {
+  found("a");
+  const auto query = []() -> int { throw std::runtime_error("no such key"); };
+  EXPECT_DEATH((void)await(nodes["a"].raft->read(ReadLevel::stale, query)), "threw: no such key");
+}
+
 }  // namespace
 }  // namespace proa

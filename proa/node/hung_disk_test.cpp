@@ -172,18 +172,19 @@ TEST_P(AHungStateMachine, CostsItsServerTheLeadership) {
   EXPECT_EQ(total(after), 11);
 }
 
-TEST_P(AHungStateMachine, KeepsNoCallerWaitingAfterAShutdown) {
-  found({});
-  const std::size_t leader = wait_for_leader();
-  add(leader, 5);
-  const std::size_t follower = leader == 0 ? 1 : 0;
-  cluster->set_lane_slow(follower, Lane::fsm, 24h);
-  const auto read = watch(raft(follower).read(ReadLevel::stale, [] { return 1; }));
-  run_for(100ms);
-  const auto shutdown = watch(raft(follower).shutdown());
-  ASSERT_TRUE(run_until([&] { return read->has_value(); }, 4s));
-  ASSERT_FALSE(**read);
-  EXPECT_EQ((*read)->error().code, Errc::shutdown);
+TEST_P(AHungStateMachine, KeepsOnlyTheCallerOfARunningQueryWaitingAfterAShutdown) {
+  found({.servers = 1, .founders = 1});
+  add(wait_for_leader(), 5);
+  cluster->set_lane_slow(0, Lane::fsm, 24h);
+  const auto read = watch(raft(0).read(ReadLevel::stale, [] { return 1; }));
+  const auto command = watch(raft(0).apply(bytes_of(std::int64_t{1})));
+  run_for(500ms);
+  const auto shutdown = watch(raft(0).shutdown());
+  ASSERT_TRUE(run_until([&] { return command->has_value(); }, 10s));
+  ASSERT_FALSE(**command);
+  EXPECT_EQ((*command)->error().code, Errc::shutdown);
+  run_for(10s);
+  EXPECT_FALSE(read->has_value()) << "the query may refer to variables of its caller";
   EXPECT_FALSE(shutdown->has_value()) << "the state machine is still in use";
 }
 

@@ -167,7 +167,8 @@ class Raft {
 
   /// Leaves the cluster. A leader first tries to transfer its leadership, for at most three
   /// election timeouts. Completes after every open future, once the lanes are idle: until then they
-  /// use the stores. A disk or a state machine that hangs delays this future, but no other.
+  /// use the stores. A disk or a state machine that hangs delays this future, and those of queries
+  /// that are on the fsm lane already.
   Future<void> shutdown();
   /// Completes with the reason when the node stops by itself, usually a disk error. Errors:
   /// shutdown, if it was shut down.

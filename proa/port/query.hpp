@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <exception>
 #include <optional>
+#include <string>
 #include <type_traits>
 #include <utility>
 
@@ -29,6 +31,10 @@ struct Flattened<Result<T>> {
   using type = T;
 };
 
+[[noreturn]] inline void end_after_throw(const std::string& what) {
+  assert_failed(("a query must not throw, but it threw: " + what).c_str(), __FILE__, __LINE__);
+}
+
 }  // namespace query_detail
 
 /// The type of value that Raft::read returns for query `F`: its return type, or T for a Result<T>.
@@ -54,15 +60,13 @@ class QueryOf final : public Query {
       : query_(std::move(query)), promise_(std::move(promise)) {}
 
   void run() override {
-    const bool query_threw = [this] {
-      try {
-        result_.emplace(call());
-        return false;
-      } catch (...) {
-        return true;
-      }
-    }();
-    PROA_ASSERT(!query_threw);
+    try {
+      result_.emplace(call());
+    } catch (const std::exception& thrown) {
+      query_detail::end_after_throw(thrown.what());
+    } catch (...) {
+      query_detail::end_after_throw("an object that is no std::exception");
+    }
   }
   void complete() override {
     if (!promise_) return;
