@@ -58,6 +58,12 @@ Result<void> check_added_fields(const Config& config) {
     return invalid("published has " + std::to_string(config.published.size()) +
                    " bytes, must have at most " + std::to_string(kMost));
   }
+  if (config.forward_to_leader || !config.published.empty()) {  // the handshake of calls has the id
+    PROA_TRY(check(SizeBound{.field = "the length of local_id",
+                             .value = config.local_id.value.size(),
+                             .least = 1,
+                             .most = 4072}));
+  }
   if (config.logger == nullptr) return invalid("logger must not be null");
   if (config.metrics == nullptr) return invalid("metrics must not be null");
   return {};

@@ -141,5 +141,13 @@ TEST(EntryView, LimitsAPrefixByEntriesAndBytesButNeverToNone) {
   EXPECT_EQ(view.prefix(100, 1000).size(), 4U);
 }
 
+TEST(ConfigWithForwarding, RefusesAnIdThatNoHandshakeHolds) {
+  Config config;
+  config.local_id = {std::string(5000, 'n')};
+  EXPECT_TRUE(validate(config));
+  config.forward_to_leader = true;
+  EXPECT_FALSE(validate(config));
+}
+
 }  // namespace
 }  // namespace proa

@@ -32,6 +32,8 @@ Failure bind_failure(const HostPort& address, const ErrorCode& why) {
     detail += "; ports below 1024 need a privilege: choose a higher one";
   } else if (why == boost::system::errc::address_not_available) {
     detail += "; no interface of this machine has this address";
+  } else if (why == asio::error::no_descriptors) {
+    detail += "; raise the limit of open files (ulimit -n)";
   }
   return refused(Errc::io_error, std::move(detail));
 }
@@ -74,7 +76,7 @@ Result<std::vector<tcp::endpoint>> TcpListener::resolve(const HostPort& address)
   return Endpoints{all.begin(), all.end()};
 }
 
-ErrorCode TcpListener::open(tcp::endpoint at, bool both_families) {
+ErrorCode TcpListener::open(tcp::endpoint at, bool both_families) try {
   ErrorCode error;
   asio::io_context io;
   tcp::acceptor acceptor{io};
@@ -92,6 +94,8 @@ ErrorCode TcpListener::open(tcp::endpoint at, bool both_families) {
   if (!error) (void)acceptor.native_non_blocking(true, error);
   if (!error) ports_.emplace_back().bound = UniqueFd{acceptor.release()};
   return error;
+} catch (const boost::system::system_error& thrown) {  // the io_context opens files too
+  return thrown.code();
 }
 
 Result<void> TcpListener::bind(const HostPort& address) {

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 
 #include <future>
@@ -133,6 +134,19 @@ TEST_F(Tcp, ReportsAPortInUseWithAHint) {
   EXPECT_THAT(second.error().detail,
               AllOf(HasSubstr("cannot listen on " + layer_->local_address().value),
                     HasSubstr("Address already in use"), HasSubstr("choose another port")));
+}
+
+TEST(TcpWithoutFiles, ReportsTheLimit) {
+  const auto runtime = make_runtime();
+  ASSERT_TRUE(runtime);
+  rlimit before{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
+  const rlimit none{.rlim_cur = 0, .rlim_max = before.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
+  const auto layer = tcp_stream_layer(*runtime, {.bind = "127.0.0.1:0"});
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
+  ASSERT_FALSE(layer);
+  EXPECT_THAT(layer.error().detail, ::testing::HasSubstr("ulimit -n"));
 }
 
 TEST_F(Tcp, AnAddressOfAnotherMachineCannotBeBound) {
