@@ -172,9 +172,10 @@ Result<void> CallOutbound::on_hello(const CallHello& theirs) {
 
 Result<void> CallOutbound::check_server(const CallHello& theirs) const {
   const ServerId& wanted = options_.server;
-  if (wanted.value.empty()) return {};
-  const std::string at = "at " + to_.value + ", the address of " + wanted.value + ", ";
-  if (!theirs.id.value.empty() && theirs.id != wanted)
+  const bool has_id = !wanted.value.empty();
+  const std::string at =
+      "at " + to_.value + (has_id ? ", the address of " + wanted.value : "") + ", ";
+  if (has_id && !theirs.id.value.empty() && theirs.id != wanted)
     return proa::fail(Errc::not_leader, at + theirs.id.value + " answers");
   const ClusterId ours = options_.cluster ? options_.cluster() : ClusterId{};
   if (ours != theirs.cluster && ours != ClusterId{} && theirs.cluster != ClusterId{})

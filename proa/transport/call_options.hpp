@@ -35,8 +35,8 @@ struct CallOptions {
 
   /// The id that a CallClient wants its server to have; empty: any. One that names no id passes.
   ServerId server = {};
-  /// The identity of the cluster that this side belongs to, for its hello; 0: not known yet. With
-  /// `server`, a CallClient wants its server to belong to the same one.
+  /// The identity of the cluster that this side belongs to, for its hello; 0: not known yet. A
+  /// CallClient wants its server to belong to the same one.
   std::function<ClusterId()> cluster = {};
 };
 

@@ -154,10 +154,17 @@ class CallServer::Port final : public CallPort {
       handler(std::move(body), std::move(respond));
     };
   }
-  std::unique_ptr<CallPeer> connect(const ServerAddress& to) override { return dial(to, {}); }
+  std::unique_ptr<CallPeer> connect(const ServerAddress& to) override {
+    CallOptions options = server_->options;
+    options.server = {};
+    options.cluster = {};
+    return dial(to, std::move(options));
+  }
   /// Old versions of hashicorp/raft name a server by its address.
   std::unique_ptr<CallPeer> connect_to(const Server& to) override {
-    return dial(to.address, to.id.value == to.address.value ? ServerId{} : to.id);
+    CallOptions options = server_->options;
+    options.server = to.id.value == to.address.value ? ServerId{} : to.id;
+    return dial(to.address, std::move(options));
   }
 
   void belong_to(std::function<ClusterId()> cluster) override {
@@ -166,9 +173,7 @@ class CallServer::Port final : public CallPort {
 
  private:
   /// All callers of this process share a connection.
-  std::unique_ptr<CallPeer> dial(const ServerAddress& to, ServerId id) const {
-    CallOptions options = server_->options;
-    options.server = std::move(id);
+  std::unique_ptr<CallPeer> dial(const ServerAddress& to, CallOptions options) const {
     options.open_calls_max = std::max(options.open_calls_max, kCallsOfProcessMax);
     options.silent_last = std::min(options.silent_last, kRedialPauseMax);
     return std::make_unique<CallClient>(server_->runtime, streams_, to, std::move(options));

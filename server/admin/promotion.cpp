@@ -67,10 +67,15 @@ void Promotion::check_own_address(const ServerAddress& first) {
 void Promotion::request_change(const ServerAddress& first) {
   const SharedBytes body = CallWriter{}.u64(0).server(self_).take();
   calls_->call(first, {.kind = CallKind::add, .body = body},
-               [weak = weak_from_this()](const Result<SharedBytes>&) {
-                 // The next check sees in the configuration whether the change was made.
+               [weak = weak_from_this()](const Result<SharedBytes>& answer) {
                  const auto self = weak.lock();
-                 if (self != nullptr && self->done_) self->check_later();
+                 if (self == nullptr || !self->done_) return;
+                 if (!answer && self->reported_.insert(answer.error().code).second) {
+                   self->logger_->log(LogLevel::info,
+                                      "the cluster has not changed how it lists this server yet: " +
+                                          answer.error().detail);
+                 }
+                 self->check_later();  // sees in the configuration whether the change was made
                });
 }
 

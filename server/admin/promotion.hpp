@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 
 #include "proa/base/logger.hpp"
 #include "proa/node/raft.hpp"
@@ -14,11 +15,12 @@ namespace proa::server {
 class Promotion : public std::enable_shared_from_this<Promotion> {
  public:
   Promotion(std::shared_ptr<Runtime> runtime, Raft& raft, std::shared_ptr<LeaderCalls> calls,
-            Server self)
+            Server self, std::shared_ptr<Logger> logger = std::make_shared<NullLogger>())
       : runtime_(std::move(runtime)),
         raft_(raft),
         calls_(std::move(calls)),
-        self_(std::move(self)) {}
+        self_(std::move(self)),
+        logger_(std::move(logger)) {}
 
   /// `done` runs once, on the loop, when this server is listed as `self`. Without a call if it is
   /// removed meanwhile, but for a server that has just been added.
@@ -37,6 +39,8 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   Raft& raft_;
   std::shared_ptr<LeaderCalls> calls_;
   Server self_;
+  std::shared_ptr<Logger> logger_;
+  std::set<Errc> reported_;  ///< each kind of failure is logged once
   bool was_listed_ = false;
   std::size_t asked_ = 0;  ///< members, while no leader is known
   Fn<void()> done_ = {};

@@ -124,6 +124,13 @@ CallOptions ServerProcess::call_options() const {
   return options;
 }
 
+/// A server of another cluster at a member's address gets none of these calls.
+std::shared_ptr<LeaderCalls> ServerProcess::calls_to_members() const {
+  CallOptions options = call_options();
+  options.cluster = [raft = raft_.get()] { return raft->status().cluster; };
+  return std::make_shared<LeaderCalls>(runtime_, peers_->calls(), std::move(options));
+}
+
 void ServerProcess::answer_status_calls() {
   calls_ = std::make_unique<CallServer>(runtime_, peers_->calls(), call_options());
   on_loop(*runtime_, [&] {
@@ -238,8 +245,7 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   replica_->serve(*calls_);
   redis_->set_replica(replica_);
   if (http_ == nullptr) return {};
-  http_->run(*raft_, config.local_id,
-             std::make_shared<LeaderCalls>(runtime_, peers_->calls(), call_options()));
+  http_->run(*raft_, config.local_id, calls_to_members());
   return {};
 }
 
@@ -281,9 +287,7 @@ void ServerProcess::correct_membership(const Configuration& members) {
   if (listed != nullptr && !joins) self.suffrage = listed->suffrage;
   const bool has_moved = listed != nullptr && listed->address != self.address;
   if (!joins && !has_moved) return;
-  promotion_ = std::make_shared<Promotion>(
-      runtime_, *raft_, std::make_shared<LeaderCalls>(runtime_, peers_->calls(), call_options()),
-      self);
+  promotion_ = std::make_shared<Promotion>(runtime_, *raft_, calls_to_members(), self, logger_);
   promotion_->start([this, joins] {
     if (!joins) return logger_->log(LogLevel::info, "the cluster knows the new address");
     logger_->log(LogLevel::info, "this server has caught up and is a voter");

@@ -60,6 +60,7 @@ class ServerProcess {
   void correct_membership(const Configuration& members);
   Result<Config> raft_config() const;
   CallOptions call_options() const;
+  std::shared_ptr<LeaderCalls> calls_to_members() const;
   ServerInfo info() const;
 
   Settings settings_;

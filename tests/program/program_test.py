@@ -785,6 +785,23 @@ class Administration(ProgramTest):
         self.assertEqual(added.returncode, OK, added.stderr)
         self.assertIn(address, [member["address"] for member in self.members(cluster)])
 
+    def test_a_server_that_moved_asks_no_other_cluster_to_list_it(self):
+        cluster = self.cluster(size=2)
+        cluster.start_all()
+        FailingDisk.write_until_acknowledged(cluster.client("n2"), "k", "v")
+        self.assertEqual(cluster.run("leader", "transfer", "n2").returncode, OK)
+        FailingDisk.write_until_acknowledged(cluster.client("n2"), "k", "w")
+        cluster.close()
+        other = Cluster(PROGRAM, self.directory / "other", size=1)
+        self.addCleanup(other.close)
+        other.members[0] = other.members[0]._replace(peers=cluster.member("n1").peers)
+        other.start_all()
+        FailingDisk.write_until_acknowledged(other.client("n1"), "k", "x")
+        cluster.members[1] = cluster.members[1]._replace(peers=free_ports(1)[0])
+        line = cluster.start("n2").wait_line("has not changed how it lists this server")
+        self.assertIn("a server of another cluster answers", line)
+        self.assertEqual(len(self.members(other)), 1)
+
     def test_a_cluster_goes_on_after_all_servers_have_moved(self):
         cluster = self.healthy()
         FailingDisk.write_until_acknowledged(cluster.client("n1"), "k", "v")
