@@ -36,7 +36,7 @@ std::string_view general_advice(Errc code) {
     case Errc::busy:
       return "stop the other process, or wait until it has finished";
     case Errc::corrupt:
-      return "remove this server from the cluster and start it with an empty data directory";
+      return "delete nothing, and see whether the other servers are healthy: proa status";
     case Errc::invalid_config:
       return "see proa --help or proa COMMAND --help";
     default:

@@ -28,7 +28,7 @@ Result<Configuration> members_after(const server::Recovery& recovery,
     if (members.is_member(recovery.id())) return members;
     return refused(Errc::invalid_config,
                    options.peers + " does not list this server; add " + recovery.id().value +
-                       ", or empty its data directory and let it join the new cluster");
+                       ", or move its data directory aside and let it join the new cluster");
   }
   const Server* const self = recovery.members().find(recovery.id());
   ServerAddress address{options.address};
@@ -112,7 +112,7 @@ void show_plan(const server::Recovery& recovery, const Configuration& members,
       "The data of " +
       left +
       " no longer counts. Never start a server on it again:\n"
-      "empty those data directories first. The servers then join the new cluster.");
+      "move those data directories aside first. The servers then join the new cluster.");
 }
 
 Exit recover(const RecoverOptions& options) {

@@ -13,6 +13,7 @@
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "cli/service_manager.hpp"
+#include "proa/model/damage_advice.hpp"
 #include "proa/runtime/spdlog_logger.hpp"
 #include "server/process/nearest_word.hpp"
 #include "server/process/server_process.hpp"
@@ -34,10 +35,7 @@ void end_at_the_latest_after(Duration limit) {
 /// missing files is never to bring them back.
 Exit report_stop(Error why) {
   if (why.code == Errc::corrupt) {
-    why.detail =
-        why.detail.substr(0, why.detail.rfind("; ")) +
-        "; replace this server: keep this data directory aside, start with an empty one and "
-        "follow the log. Never go back to an older copy: it lacks acknowledged writes";
+    why.detail = why.detail.substr(0, why.detail.rfind("; ")) + kDamageAdvice;
   }
   return report(why);
 }

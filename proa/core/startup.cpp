@@ -3,6 +3,7 @@
 #include "proa/base/assert.hpp"
 #include "proa/core/consensus.hpp"
 #include "proa/core/limits.hpp"
+#include "proa/model/damage_advice.hpp"
 
 namespace proa::core {
 namespace {
@@ -24,28 +25,30 @@ Result<void> check(const StoredState& stored) {
   if (next(snapshot.index) < log.first_index()) {
     return fail(Errc::corrupt, "the log starts at index " + to_string(log.first_index()) +
                                    " but the newest snapshot ends at " + to_string(snapshot.index) +
-                                   ": the entries between them are lost. Restore a newer snapshot, "
-                                   "or remove this server and add a new one");
+                                   ": the entries between them are lost" + kDamageAdvice);
   }
   const bool was_written = !log.empty() || LogIndex{1} < log.first_index();
   if (was_written && stored.hard_state.term == Term{}) {
-    return fail(Errc::corrupt,
-                "there is a log but no stored term: the stable store with this server's votes is "
-                "missing. Restore it, or remove this server and add it as a new one");
+    return fail(
+        Errc::corrupt,
+        std::string{
+            "there is a log but no stored term: the stable store with this server's votes is "
+            "missing"} +
+            kDamageAdvice);
   }
   if (!log.empty() && stored.hard_state.term < log.last().term) {
     return fail(Errc::corrupt,
                 "the log ends in term " + to_string(log.last().term) + " but the stored term is " +
                     to_string(stored.hard_state.term) +
                     ": the stable store is older than the log, so later votes may be "
-                    "lost. Remove this server and add a new one");
+                    "lost" +
+                    kDamageAdvice);
   }
   if (stored.snapshot && snapshot.index < stored.snapshot->configuration.index) {
     return fail(Errc::corrupt, "the newest snapshot ends at index " + to_string(snapshot.index) +
                                    " but its configuration has index " +
                                    to_string(stored.snapshot->configuration.index) +
-                                   ": its metadata is damaged. Remove this snapshot if there is "
-                                   "an older one, or add this server as a new one");
+                                   ": its metadata is damaged" + kDamageAdvice);
   }
   if (kTermMax <= stored.hard_state.term || kIndexMax <= log.last_index() ||
       kIndexMax <= snapshot.index || kTermMax <= snapshot.term) {

@@ -7,6 +7,7 @@
 
 #include "proa/base/checksum.hpp"
 #include "proa/base/detail/byte_order.hpp"
+#include "proa/model/damage_advice.hpp"
 #include "proa/wire/configuration_codec.hpp"
 
 namespace proa::driver {
@@ -33,10 +34,8 @@ KeyValue floor(const std::optional<LogPosition>& position) {
 
 Failure malformed(const char* key, std::size_t size) {
   return fail(Errc::corrupt, std::string{"the stable store holds "} + std::to_string(size) +
-                                 " bytes under " + key +
-                                 ", a size that no server saves there; remove this server from "
-                                 "the cluster and add it as a new one with an empty data "
-                                 "directory");
+                                 " bytes under " + key + ", a size that no server saves there" +
+                                 kDamageAdvice);
 }
 
 Result<std::uint64_t> load_number(const StableStore& store, const char* key) {
@@ -143,11 +142,12 @@ bool is_untouched(const LogSummary& log) {
 Result<void> check_log(const StableStore& store, const LogSummary& log) {
   PROA_TRY(const std::uint64_t begun, load_number(store, kLogBegunKey));
   if (begun == 0 || !is_untouched(log)) return {};
-  return fail(Errc::corrupt,
-              "the log of this server is missing: its stable store says that it had one, and the "
-              "log store was never written to. Entries that it acknowledged may be lost; remove "
-              "this server from the cluster and add it as a new one with an empty data directory. "
-              "Do not use an older copy of the log: it lacks such entries");
+  return fail(
+      Errc::corrupt,
+      std::string{
+          "the log of this server is missing: its stable store says that it had one, and the "
+          "log store was never written to. Entries that it acknowledged may be lost"} +
+          kDamageAdvice);
 }
 
 Result<void> note_log(StableStore& store) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "proa/base/checksum.hpp"
+#include "proa/model/damage_advice.hpp"
 #include "proa/store/detail/directory.hpp"
 #include "proa/store/detail/header.hpp"
 
@@ -71,11 +72,10 @@ Result<void> FileStableStore::open() {
                     ", the newest this program knows; start the newer program again");
   }
   if (first.state != HeaderState::ok && second.state != HeaderState::ok) {
-    return fail(Errc::corrupt,
-                path_ +
-                    ": both copies of term and vote are damaged; this server must not vote "
-                    "again under its old identity: remove it from the cluster, empty its data "
-                    "directory and add it as a new server");
+    return fail(Errc::corrupt, path_ +
+                                   ": both copies of term and vote are damaged, so this server "
+                                   "must not vote again under its old id" +
+                                   kDamageAdvice);
   }
   PROA_TRY(settle(first, second));
   return files_->sync_directory(directory);

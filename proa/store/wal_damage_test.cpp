@@ -40,6 +40,7 @@ TEST_F(WalDamage, RefusesADamagedBatchBeforeAnotherAndNamesThePlace) {
     EXPECT_TRUE(contains(sentence, path(0))) << sentence;
     EXPECT_TRUE(contains(sentence, "at offset " + std::to_string(kFirstBatch + kBlock)));
     EXPECT_TRUE(contains(sentence, "entry 2"));
+    EXPECT_TRUE(contains(sentence, "keep this data directory aside"));
     EXPECT_TRUE(contains(sentence, "remove this server from the cluster"));
     stop();
     flip_bit(0, offset);  // undoes the damage

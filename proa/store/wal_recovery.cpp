@@ -2,15 +2,12 @@
 
 #include <algorithm>
 
+#include "proa/model/damage_advice.hpp"
 #include "proa/store/detail/directory.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::store {
 namespace {
-
-constexpr const char* kWhatToDo =
-    "; acknowledged entries may be lost: remove this server from the cluster and add it again with "
-    "an empty data directory";
 
 constexpr const char* kFailedSync = "sync-failed";
 constexpr const char* kCopy = "tail.copy";
@@ -68,7 +65,7 @@ class Recovery {
 
 Failure Recovery::corrupt(std::uint64_t offset, const std::string& what) const {
   return fail(Errc::corrupt, segment().place(offset) + ", entry " + to_string(log_.outline.next()) +
-                                 ": " + what + kWhatToDo);
+                                 ": " + what + kDamageAdvice);
 }
 
 Result<RecoveredWal> Recovery::run() {
@@ -141,7 +138,7 @@ Result<void> Recovery::replay() {
     if (replayed) {
       return fail(Errc::corrupt, directory_ + ": the segments before " +
                                      candidates_[start_].found.segment->name + " are missing" +
-                                     kWhatToDo);
+                                     kDamageAdvice);
     }
     const bool alone = at_ == start_;
     if (replayed.error().code != Errc::corrupt) return replayed;
@@ -164,7 +161,7 @@ Result<void> Recovery::check_header_of(const Candidate& candidate, bool is_first
   const SegmentHeader& header = candidate.found.segment->header;
   const std::string& path = candidate.found.segment->file->path();
   const auto wrong = [&](const std::string& what) {
-    return fail(Errc::corrupt, path + ": " + what + kWhatToDo);
+    return fail(Errc::corrupt, path + ": " + what + kDamageAdvice);
   };
   if (candidate.found.state != HeaderState::ok) {
     return wrong("both copies of its header are damaged");

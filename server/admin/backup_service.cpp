@@ -172,7 +172,9 @@ void BackupService::add_to_upload(const SharedBytes& body, CallRespond respond) 
     return respond(fail(std::move(whole).error()));
   if (id != upload_.id) return respond(replaced("restore"));
   if (crc32c(piece) != checksum || upload_.received + piece.size() > upload_.meta.size)
-    return respond(fail(Errc::corrupt, "a piece of the backup arrived damaged"));
+    return respond(fail(
+        Errc::corrupt,
+        "a piece of the backup arrived damaged, and no data has changed; run proa restore again"));
   upload_.received += piece.size();
   if (!piece.empty()) upload_.pieces.push_back(SharedBytes::copy_of(piece));
   if (upload_.received < upload_.meta.size) {

@@ -7,6 +7,7 @@
 
 #include "proa/base/checksum.hpp"
 #include "proa/base/detail/hex.hpp"
+#include "proa/model/damage_advice.hpp"
 
 namespace proa::server {
 namespace {
@@ -108,9 +109,7 @@ Result<std::optional<Identity>> load_identity(FileSystem& files, const std::stri
   std::optional<Identity> identity = format ? parse(text) : std::nullopt;
   if (identity) return identity;
   return refused(Errc::corrupt,
-                 path +
-                     " is damaged, so the owner of this data is unknown; remove this server from "
-                     "the cluster and start it with an empty data directory");
+                 path + " is damaged, so the owner of this data is unknown" + kDamageAdvice);
 }
 
 Result<void> save_identity(FileSystem& files, const std::string& directory,

@@ -1,5 +1,6 @@
 #include "server/process/data_directory.hpp"
 
+#include "proa/model/damage_advice.hpp"
 #include "proa/node/bootstrap.hpp"
 #include "proa/runtime/disk_storage.hpp"
 
@@ -44,10 +45,9 @@ Result<void> DataDirectory::identify(const Settings& settings, std::uint64_t new
     return check_owner(identity_, settings);
   }
   if (has_state) {
-    return refused(Errc::corrupt,
-                   "the data directory " + path_ + " has the log of a server but not the file " +
-                       "identity, so its owner is unknown; remove the server from the cluster " +
-                       "and start it with an empty data directory");
+    return refused(Errc::corrupt, "the data directory " + path_ +
+                                      " has the log of a server but not the file " +
+                                      "identity, so its owner is unknown" + kDamageAdvice);
   }
   identity_ = {.name = settings.name, .incarnation = new_incarnation};
   return save_identity(*files_, path_, identity_);

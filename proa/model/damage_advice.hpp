@@ -1,0 +1,12 @@
+#pragma once
+
+namespace proa {
+
+/// Ends the detail of an error about a server's damaged or missing data. That data may be the last
+/// copy, so no advice deletes it.
+inline constexpr const char* kDamageAdvice =
+    "; keep this data directory aside. If the other servers have a majority, remove this server "
+    "from the cluster and add it as a new one with an empty data directory. Never go back to an "
+    "older copy: it lacks acknowledged writes";
+
+}  // namespace proa
