@@ -7,11 +7,15 @@
 namespace proa::driver {
 namespace {
 
-/// The state before the restore. It is written only if it is needed again.
+/// Holds a state in memory. Of one that comes in several writes it holds at most `bytes_max`.
 class KeptState final : public SnapshotSink, public ByteSource {
  public:
+  explicit KeptState(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  bool is_whole() const { return is_whole_; }
+
   Result<void> write(ByteView bytes) override {
-    bytes_.insert(bytes_.end(), bytes.begin(), bytes.end());
+    if (!bytes_.empty() && bytes_.size() + bytes.size() > bytes_max_) is_whole_ = false;
+    if (is_whole_) bytes_.insert(bytes_.end(), bytes.begin(), bytes.end());
     return {};
   }
   Result<void> close() override { return {}; }
@@ -26,15 +30,36 @@ class KeptState final : public SnapshotSink, public ByteSource {
   }
 
  private:
+  std::size_t bytes_max_;
+  bool is_whole_ = true;
   std::string id_ = "kept";
   std::vector<std::byte> bytes_;
   std::size_t read_ = 0;
 };
 
-Result<void> put_back(Fsm& fsm, Fsm::Snapshot& before, LogIndex applied) {
-  KeptState kept;
-  PROA_TRY(before.write_to(kept));
-  return fsm.restore(kept, applied);
+/// The state before a restore, as a view that the restore does not change or as its bytes.
+struct StateBefore {
+  std::unique_ptr<Fsm::Snapshot> view = {};
+  KeptState kept{SIZE_MAX};
+};
+
+/// A view that writes once may refer to the state itself, so it is written now. One that writes
+/// several times must not (Fsm::Snapshot::write_to), so a large one need not stay in memory.
+Result<StateBefore> state_of(Fsm& fsm) {
+  constexpr std::size_t kKeptBytesMax = std::size_t{16} << 20;
+  PROA_TRY(std::unique_ptr<Fsm::Snapshot> view, fsm.snapshot());
+  if (view->is_copy()) return StateBefore{.view = std::move(view)};
+  KeptState kept{kKeptBytesMax};
+  PROA_TRY(view->write_to(kept));
+  if (kept.is_whole()) return StateBefore{.kept = std::move(kept)};
+  view.reset();
+  PROA_TRY(view, fsm.snapshot());
+  return StateBefore{.view = std::move(view)};
+}
+
+Result<void> put_back(Fsm& fsm, StateBefore& before, LogIndex applied) {
+  if (before.view != nullptr) PROA_TRY(before.view->write_to(before.kept));
+  return fsm.restore(before.kept, applied);
 }
 
 }  // namespace
@@ -46,11 +71,11 @@ Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std
     snapshot.error().outcome = Outcome::not_executed;
     return fail(std::move(snapshot).error());
   }
-  const Result<std::unique_ptr<Fsm::Snapshot>> before = fsm.snapshot();
+  Result<StateBefore> before = state_of(fsm);
   Result<void> restored = fsm.restore(*snapshot->state, snapshot->meta.last.index);
   if (restored) return {};
   Error& why = restored.error();
-  const Result<void> is_whole = before ? put_back(fsm, **before, applied) : fail(before.error());
+  const Result<void> is_whole = before ? put_back(fsm, *before, applied) : fail(before.error());
   why.outcome = is_whole ? Outcome::not_executed : Outcome::unknown;
   if (!is_whole) {
     why.detail += "; the state before cannot be restored either: " + is_whole.error().detail;

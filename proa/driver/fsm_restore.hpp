@@ -8,7 +8,7 @@
 namespace proa::driver {
 
 /// Restores the state machine from the stored snapshot `id`. If that fails, the state machine gets
-/// back the state that it had, from a view that was taken before, and the error has
+/// back the state that it had, and the error has
 /// Outcome::not_executed. After any other error its state is undefined. Threads: the fsm lane.
 /// `applied`: the last entry that the state machine has.
 Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std::string& id,

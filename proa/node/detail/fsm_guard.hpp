@@ -23,6 +23,8 @@ class FsmGuard final : public Fsm {
   }
   Result<std::unique_ptr<Snapshot>> snapshot() override {
     PROA_TRY(auto inner, guard(*logger_, "snapshot", [&] { return inner_->snapshot(); }));
+    if (inner == nullptr)
+      return fail(Errc::invalid_config, "Fsm::snapshot returned a null pointer");
     return std::make_unique<View>(std::move(inner), logger_);
   }
   Result<void> restore(ByteSource& source) override { return restore(source, {}); }

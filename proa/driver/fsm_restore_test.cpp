@@ -1,0 +1,55 @@
+#include "proa/driver/fsm_restore.hpp"
+
+#include <gtest/gtest.h>
+
+#include "proa/port/read_all.hpp"
+#include "proa/store/memory_snapshot_store.hpp"
+
+namespace proa::driver {
+namespace {
+
+/// Replaces its state before it notices that a snapshot is `bad`. Its view refers to the state and
+/// writes it once, or holds a copy and writes it in halves.
+struct RefusingFsm final : Fsm {
+  struct View final : Snapshot {
+    explicit View(const RefusingFsm& of) : fsm(of), copy(of.text) {}
+    Result<void> write_to(SnapshotSink& sink) override {
+      if (!fsm.writes_halves) return sink.write(view_of(fsm.text));
+      PROA_TRY(sink.write(view_of(copy).first(copy.size() / 2)));
+      return sink.write(view_of(copy).subspan(copy.size() / 2));
+    }
+    const RefusingFsm& fsm;
+    std::string copy;
+  };
+  void apply(std::span<const Committed>, Responses&) override {}
+  Result<std::unique_ptr<Snapshot>> snapshot() override { return std::make_unique<View>(*this); }
+  Result<void> restore(ByteSource& source) override {
+    text.clear();
+    PROA_TRY(const auto bytes, read_all(source, std::size_t{1} << 30));
+    if (text_of(bytes) == "bad") return fail(Errc::corrupt, "bad");
+    text = text_of(bytes);
+    return {};
+  }
+  bool writes_halves = false;
+  std::string text;
+};
+
+TEST(ARefusedSnapshot, LeavesTheStateWhateverAViewRefersTo) {
+  MemorySnapshotStore snapshots;
+  const auto sink = snapshots.create({.last = {.term = {1}, .index = {9}}});
+  ASSERT_TRUE(sink && (*sink)->write(view_of("bad")) && (*sink)->close());
+  for (const std::size_t bytes : {10U, 17U << 20}) {
+    for (const bool writes_halves : {false, true}) {
+      RefusingFsm fsm;
+      fsm.writes_halves = writes_halves;
+      fsm.text.assign(bytes, 'x');
+      const auto restored = restore_or_keep(fsm, snapshots, (*sink)->id(), LogIndex{3});
+      ASSERT_FALSE(restored);
+      EXPECT_EQ(restored.error().outcome, Outcome::not_executed);
+      EXPECT_EQ(fsm.text.size(), bytes);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace proa::driver
