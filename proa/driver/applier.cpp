@@ -80,17 +80,29 @@ void Applier::start_fsm_task() {
 void Applier::restore(std::shared_ptr<SnapshotStore> snapshots, const std::string& id,
                       LogIndex last, Fn<void(Result<void>)> done) {
   auto result = std::make_shared<Result<void>>();
-  between_calls(
-      {.on_lane =
-           [id, result, fsm = parts_->fsm, snapshots = std::move(snapshots)](LogIndex applied) {
-             *result = restore_or_keep(*fsm, *snapshots, id, applied);
-           },
-       .done =
-           [this, result, last, done = std::move(done)](Duration took) mutable {
-             report_restore(*parts_->metrics, took);
-             if (*result) restored(last);
-             done(std::move(*result));
-           }});
+  restoring_ =
+      std::make_shared<Guarded<LongWork>>(LongWork{.kind = LongWork::Kind::restore_snapshot});
+  between_calls({.on_lane =
+                     [id, result, work = restoring_, fsm = parts_->fsm,
+                      snapshots = std::move(snapshots)](LogIndex applied) {
+                       *result =
+                           restore_or_keep(*fsm, *snapshots, id, applied, [&](const LongWork& now) {
+                             work->with([&](LongWork& shown) { shown = now; });
+                           });
+                     },
+                 .done =
+                     [this, result, last, done = std::move(done)](Duration took) mutable {
+                       restoring_.reset();
+                       report_restore(*parts_->metrics, took);
+                       if (*result) restored(last);
+                       done(std::move(*result));
+                     }});
+}
+
+std::optional<LongWork> Applier::long_work() const {
+  if (restoring_ != nullptr) return restoring_->copy();
+  if (until_ <= applied_ + parts_->entries_max) return std::nullopt;
+  return LongWork{.kind = LongWork::Kind::apply_log, .done = applied_.value, .total = until_.value};
 }
 
 void Applier::start_next(LogIndex most) {

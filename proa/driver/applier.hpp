@@ -5,12 +5,14 @@
 #include <memory>
 #include <string>
 
+#include "proa/base/guarded.hpp"
 #include "proa/base/metrics.hpp"
 #include "proa/driver/lane_task.hpp"
 #include "proa/driver/log_cache.hpp"
 #include "proa/driver/pending_callers.hpp"
 #include "proa/driver/probe.hpp"
 #include "proa/driver/turn.hpp"
+#include "proa/model/long_work.hpp"
 #include "proa/port/fsm.hpp"
 #include "proa/port/log_store.hpp"
 #include "proa/port/snapshot_store.hpp"
@@ -74,6 +76,8 @@ class Applier {
   LogIndex started() const { return std::max(started_, applied_); }
   /// The last command or configuration applied, or the end of a snapshot restored after it.
   LogIndex last_change() const { return last_change_; }
+  /// A restore, or more committed entries than one call of Fsm::apply takes.
+  std::optional<LongWork> long_work() const;
 
  private:
   struct Job;
@@ -88,6 +92,7 @@ class Applier {
   LogIndex last_change_ = {};
   LogIndex until_ = {};
   std::deque<FsmTask> fsm_tasks_;
+  std::shared_ptr<Guarded<LongWork>> restoring_;  ///< nullptr: no restore
   Duration work_time_ = {};
   bool busy_ = false;
   bool paused_ = false;

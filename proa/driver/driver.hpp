@@ -50,6 +50,7 @@ class Listener {
  public:
   virtual ~Listener() = default;
   virtual void on_turn_end(const core::View& view, LogIndex applied) = 0;
+  virtual void on_long_work(const std::optional<LongWork>& /*work*/) {}  ///< after each turn
   virtual void on_incident(const core::Incident& incident) = 0;
   virtual void on_event(const ProtocolEvent& event) = 0;
   virtual void on_failure(const Error& why) = 0;  ///< the node stops by itself

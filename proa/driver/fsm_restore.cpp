@@ -62,17 +62,47 @@ Result<void> put_back(Fsm& fsm, StateBefore& before, LogIndex applied) {
   return fsm.restore(before.kept, applied);
 }
 
+class CountedSource final : public ByteSource {
+ public:
+  CountedSource(const OpenSnapshot& snapshot, OnProgress on_progress)
+      : inner_(*snapshot.state),
+        on_progress_(std::move(on_progress)),
+        work_{.kind = LongWork::Kind::restore_snapshot, .total = snapshot.meta.size} {
+    count(0);
+  }
+  Result<std::size_t> read(std::span<std::byte> buffer) override {
+    PROA_TRY(const std::size_t bytes, inner_.read(buffer));
+    count(bytes);
+    return bytes;
+  }
+
+ private:
+  void count(std::size_t bytes) {
+    work_.done += bytes;
+    if (on_progress_) on_progress_(work_);
+  }
+
+  ByteSource& inner_;
+  OnProgress on_progress_;
+  LongWork work_;
+};
+
 }  // namespace
 
+Result<void> restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progress) {
+  CountedSource source{snapshot, std::move(on_progress)};
+  return fsm.restore(source, snapshot.meta.last.index);
+}
+
 Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std::string& id,
-                             LogIndex applied) {
+                             LogIndex applied, OnProgress on_progress) {
   Result<OpenSnapshot> snapshot = snapshots.open(id);
   if (!snapshot) {
     snapshot.error().outcome = Outcome::not_executed;
     return fail(std::move(snapshot).error());
   }
   Result<StateBefore> before = state_of(fsm);
-  Result<void> restored = fsm.restore(*snapshot->state, snapshot->meta.last.index);
+  Result<void> restored = restore(fsm, *snapshot, std::move(on_progress));
   if (restored) return {};
   Error& why = restored.error();
   const Result<void> is_whole = before ? put_back(fsm, *before, applied) : fail(before.error());

@@ -1,18 +1,25 @@
 #pragma once
 
+#include "proa/base/fn.hpp"
 #include "proa/base/metrics.hpp"
 #include "proa/base/result.hpp"
+#include "proa/model/long_work.hpp"
 #include "proa/port/fsm.hpp"
 #include "proa/port/snapshot_store.hpp"
 
 namespace proa::driver {
+
+using OnProgress = Fn<void(const LongWork&)>;
+
+/// Calls Fsm::restore, and `on_progress` before it and after each read.
+Result<void> restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progress);
 
 /// Restores the state machine from the stored snapshot `id`. If that fails, the state machine gets
 /// back the state that it had, and the error has
 /// Outcome::not_executed. After any other error its state is undefined. Threads: the fsm lane.
 /// `applied`: the last entry that the state machine has.
 Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std::string& id,
-                             LogIndex applied);
+                             LogIndex applied, OnProgress on_progress = {});
 
 void report_restore(MetricsSink& metrics, Duration took);
 

@@ -30,6 +30,10 @@ class SnapshotInstaller {
 
   void start(core::RequestId id, const IncomingSnapshot& incoming);
   bool busy() const { return install_.has_value(); }
+  std::optional<LongWork> long_work() const {
+    if (!install_ || install_->receiver == nullptr) return std::nullopt;
+    return install_->receiver->progress();
+  }
   /// Another InstallSnapshot came. A leader sends one at a time, so if it comes from the same
   /// leader, that leader has given up the first one: cancels it. The core has refused the new one,
   /// and the leader sends it again.

@@ -4,7 +4,6 @@
 
 #include "proa/base/guarded.hpp"
 #include "proa/core/stored_state.hpp"
-#include "proa/driver/log.hpp"
 
 namespace proa::driver {
 
@@ -108,16 +107,21 @@ void SnapshotReceiver::start(Fn<void(Result<std::string>)> stored) {
   timer_.arm(parts_.runtime->now() + kSilenceMax);
 }
 
+LongWork SnapshotReceiver::progress() const {
+  return {.kind = LongWork::Kind::receive_snapshot,
+          .done = storing_->received(),
+          .total = incoming_.request.snapshot.size};
+}
+
 void SnapshotReceiver::check_progress() {
   const std::uint64_t received = storing_->received();
-  const std::string progress = std::to_string(received) + " of " +
-                               std::to_string(incoming_.request.snapshot.size) +
-                               " bytes of the snapshot of " + incoming_.request.leader.id.value;
   if (received == received_) {
     return stop({.code = Errc::peer_unreachable,
-                 .detail = progress + ", and nothing more in " + to_string(kSilenceMax)});
+                 .detail = std::to_string(received) + " of " +
+                           std::to_string(incoming_.request.snapshot.size) +
+                           " bytes of the snapshot of " + incoming_.request.leader.id.value +
+                           ", and nothing more in " + to_string(kSilenceMax)});
   }
-  log(*parts_.logger, LogLevel::info, "received " + progress);
   received_ = received;
   timer_.arm(parts_.runtime->now() + kSilenceMax);
 }

@@ -7,6 +7,7 @@
 #include "proa/base/metrics.hpp"
 #include "proa/driver/deadline_timer.hpp"
 #include "proa/driver/lane_task.hpp"
+#include "proa/model/long_work.hpp"
 #include "proa/model/messages.hpp"
 #include "proa/port/byte_pipe.hpp"
 #include "proa/port/snapshot_store.hpp"
@@ -44,6 +45,7 @@ class SnapshotReceiver {
   /// Calls `stored` once, on the loop, with the id under which the snapshot is durable.
   void start(Fn<void(Result<std::string>)> stored);
   void stop(Error why);  ///< `stored` is still called
+  LongWork progress() const;
 
  private:
   class Storing;

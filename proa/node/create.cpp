@@ -31,7 +31,8 @@ Result<std::optional<SnapshotMeta>> snapshot_of(const RaftParts& parts) {
   if (!parts.config.no_snapshot_restore_on_start) {
     const Runtime& runtime = *parts.transport->runtime();
     const Instant begun = runtime.now();
-    PROA_TRY(std::optional<SnapshotMeta> restored, restore_newest(*parts.fsm, *parts.snapshots));
+    PROA_TRY(std::optional<SnapshotMeta> restored,
+             restore_newest(*parts.fsm, *parts.snapshots, *parts.config.logger));
     if (restored) driver::report_restore(*parts.config.metrics, runtime.now() - begun);
     return restored;
   }
@@ -70,7 +71,8 @@ Result<LogIndex> replay(const RaftParts& parts, const core::StoredState& restore
   const LogIndex applied = restored.snapshot ? restored.snapshot->last.index : LogIndex{};
   if (!parts.config.restore_committed_logs) return applied;
   const LogIndex until = std::min(restored.log.commit_hint, restored.log.log.entries.last);
-  PROA_TRY(replay(*parts.fsm, *parts.logs, applied, until));
+  PROA_TRY(replay(*parts.fsm, *parts.logs, {.first = next(applied), .last = until},
+                  *parts.config.logger));
   return std::max(applied, until);
 }
 

@@ -52,13 +52,19 @@ struct NodeDied {
   friend bool operator==(const NodeDied&, const NodeDied&) = default;
 };
 
+/// Comes once a second while work lasts longer than a second, and when it has ended.
+struct LongWorkChanged {
+  std::optional<LongWork> work = {};  ///< nothing: it has ended
+  friend bool operator==(const LongWorkChanged&, const LongWorkChanged&) = default;
+};
+
 using Event = std::variant<RoleChanged, LeaderChanged, ConfigurationChanged, PeerLostLog,
                            PeerMisbehaved, NodeDied>;
 
 /// Every kind of event. Later versions add kinds, so a visitor needs a general case.
 using AnyEvent = std::variant<RoleChanged, LeaderChanged, ConfigurationChanged, PeerLostLog,
                               PeerMisbehaved, NodeDied, HeartbeatFailed, HeartbeatResumed,
-                              VoteRequested, ElectionStarted, SteppedDown>;
+                              VoteRequested, ElectionStarted, SteppedDown, LongWorkChanged>;
 
 class Publisher;
 

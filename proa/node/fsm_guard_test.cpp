@@ -4,11 +4,12 @@
 #include <stdexcept>
 
 #include "proa/node/detail/memory_servers_test.hpp"
+#include "proa/node/detail/restore_newest.hpp"
 
 namespace proa {
 namespace {
 
-struct ThrowingFsm final : Fsm {
+struct ThrowingFsm : Fsm {
   void apply(std::span<const Committed>, Responses&) override {
     throw std::runtime_error("out of cheese");
   }
@@ -43,6 +44,26 @@ TEST_F(Restores, AreInTheLogWithTheirSize) {
   const std::string expected =
       "restored a snapshot up to index " + to_string(taken->last.index) + ", 1 bytes";
   EXPECT_NE(lines->all.find(expected), std::string::npos) << lines->all;
+}
+
+TEST(ALargeSnapshot, HasLinesOfProgressAtAStart) {
+  struct ReadingFsm final : ThrowingFsm {
+    Result<void> restore(ByteSource& source) override {
+      std::vector<std::byte> piece(8U << 20);
+      while (source.read(piece).value_or(0) > 0) {
+      }
+      return {};
+    }
+  } fsm;
+  MemorySnapshotStore snapshots;
+  const auto sink = snapshots.create({.last = {.term = {1}, .index = {9}}});
+  ASSERT_TRUE(sink && (*sink)->write(std::vector<std::byte>(20'000'000)) && (*sink)->close());
+  Lines lines;
+  ASSERT_TRUE(restore_newest(fsm, snapshots, lines));
+  EXPECT_EQ(lines.all,
+            "raft: restores a snapshot: 0 of 20000000 bytes\n"
+            "raft: restores a snapshot: 16777216 of 20000000 bytes\n"
+            "raft: restored a snapshot up to index 9, 20000000 bytes\n");
 }
 
 struct ThrowingStateMachine : MemoryServers {};

@@ -8,6 +8,9 @@
 namespace proa {
 namespace {
 
+constexpr Duration kWorkReportEvery = std::chrono::seconds{1};
+constexpr std::uint64_t kWorkReportsPerLine = 10;
+
 Role role_of(core::Role role) {
   switch (role) {
     case core::Role::follower:
@@ -108,6 +111,21 @@ void Publisher::on_turn_end(const core::View& view, LogIndex applied) {
   }
 }
 
+void Publisher::on_long_work(const std::optional<LongWork>& work) {
+  if (work) {
+    const Instant now = runtime_->now();
+    work_due_ = std::min(work_due_, now + kWorkReportEvery);
+    if (now < work_due_) return;
+    work_due_ = now + kWorkReportEvery;
+    if (work_reports_++ % kWorkReportsPerLine == 0) log(LogLevel::info, to_string(*work));
+  } else {
+    work_due_ = Instant::never();
+    if (std::exchange(work_reports_, 0) == 0) return;
+  }
+  status_.with([&](Status& status) { status.long_work = work; });
+  publish(LongWorkChanged{work});
+}
+
 void Publisher::set_leader_published(const ServerId& leader, const std::string& text) {
   status_.with([&](Status& status) {
     if (status.leader && status.leader->id == leader) status.leader_published = text;
@@ -147,6 +165,7 @@ void Publisher::on_failure(const Error& why) {
 }
 
 void Publisher::on_end() {
+  on_long_work(std::nullopt);
   known_ = {.role = Role::shutdown};
   const Term term = status_.with([](Status& status) {
     status.role = Role::shutdown;
@@ -210,6 +229,7 @@ void Publisher::introduce(std::uint64_t number, const Observer& observer) {
   (*observer)(RoleChanged{.role = now.role, .term = now.term});
   (*observer)(LeaderChanged{.leader = now.leader, .term = now.term});
   (*observer)(ConfigurationChanged{.configuration = now.latest_configuration});
+  if (now.long_work) (*observer)(LongWorkChanged{now.long_work});
 }
 
 void Publisher::forget(std::uint64_t observer) {

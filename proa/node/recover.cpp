@@ -51,10 +51,12 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
   PROA_TRY(driver::check_server_id(stores.stable, config.local_id));
   PROA_TRY(const LogSummary log, stores.logs.open());
   PROA_TRY(driver::check_log(stores.stable, log));
-  PROA_TRY(const std::optional<SnapshotMeta> snapshot, restore_newest(guarded, stores.snapshots));
+  PROA_TRY(const std::optional<SnapshotMeta> snapshot,
+           restore_newest(guarded, stores.snapshots, *config.logger));
   const LogIndex covered = snapshot ? snapshot->last.index : LogIndex{};
   const LogPosition last = last_of(log, snapshot);
-  PROA_TRY(replay(guarded, stores.logs, covered, last.index));
+  PROA_TRY(
+      replay(guarded, stores.logs, {.first = next(covered), .last = last.index}, *config.logger));
   PROA_TRY(const ClusterId cluster, cluster_in(snapshot, stores.logs, log));
   // As in hashicorp/raft the configuration gets index 1. No entry that remains contradicts it.
   PROA_TRY(store(guarded, stores.snapshots,

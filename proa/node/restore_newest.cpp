@@ -1,18 +1,43 @@
 #include "proa/node/detail/restore_newest.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "proa/driver/fsm_call.hpp"
+#include "proa/driver/fsm_restore.hpp"
+#include "proa/driver/log.hpp"
 
 namespace proa {
 namespace {
 
 constexpr std::size_t kReplayBytes = std::size_t{4} << 20;
+constexpr std::uint64_t kBytesPerLineMin = std::uint64_t{16} << 20;
+constexpr std::uint64_t kEntriesPerLineMin = 10'000;
+
+/// Logs the first report, and one for each further tenth of the work that is at least `step_min`.
+driver::OnProgress progress_lines(Logger& logger, std::uint64_t step_min) {
+  return [&logger, step_min, step = std::uint64_t{0},
+          due = std::uint64_t{0}](const LongWork& work) mutable {
+    if (work.done < due) return;
+    if (step == 0) step = std::max((work.total - work.done) / 10, step_min);
+    due = work.done + step;
+    driver::log(logger, LogLevel::info, to_string(work));
+  };
+}
+
+Result<void> restore_logged(Fsm& fsm, const OpenSnapshot& snapshot, Logger& logger) {
+  PROA_TRY(driver::restore(fsm, snapshot, progress_lines(logger, kBytesPerLineMin)));
+  driver::log(logger, LogLevel::info,
+              "restored a snapshot up to index " + to_string(snapshot.meta.last.index) + ", " +
+                  std::to_string(snapshot.meta.size) + " bytes");
+  return {};
+}
 
 }  // namespace
 
-Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots) {
+Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots,
+                                                   Logger& logger) {
   PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
   if (stored.empty()) return std::optional<SnapshotMeta>{};
   std::string failures;
@@ -22,7 +47,7 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
     if (!snapshot) {
       restored = fail(snapshot.error());
     } else if (fsm.durable_index() < meta.last.index) {
-      restored = fsm.restore(*snapshot->state, meta.last.index);
+      restored = restore_logged(fsm, *snapshot, logger);
     }
     if (restored) return std::optional{std::move(snapshot->meta)};
     // The snapshot may be intact and readable later. The log may begin behind its end, so an older
@@ -33,13 +58,16 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
   return fail(Errc::corrupt, "failed to load any existing snapshots:" + failures);
 }
 
-Result<void> replay(Fsm& fsm, const LogStore& logs, LogIndex applied, LogIndex until) {
-  while (applied < until) {
-    PROA_TRY(const EntryView entries,
-             logs.read({.first = next(applied), .last = until}, kReplayBytes));
+Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, Logger& logger) {
+  driver::OnProgress on_progress = progress_lines(logger, kEntriesPerLineMin);
+  while (!range.empty()) {
+    on_progress({.kind = LongWork::Kind::apply_log,
+                 .done = previous(range.first).value,
+                 .total = range.last.value});
+    PROA_TRY(const EntryView entries, logs.read(range, kReplayBytes));
     driver::FsmAnswers no_callers;
     PROA_TRY(driver::run(fsm, entries, no_callers));
-    applied = entries.last_index();
+    range.first = next(entries.last_index());
   }
   return {};
 }

@@ -7,6 +7,7 @@
 
 #include "proa/base/time.hpp"
 #include "proa/model/configuration.hpp"
+#include "proa/model/long_work.hpp"
 #include "proa/model/peer_progress.hpp"
 
 namespace proa {
@@ -29,9 +30,10 @@ struct Status {
   std::optional<Instant> last_contact = {};  ///< with the leader; for a leader, with any follower
   ClusterId cluster = {};                    ///< the identity of the cluster; 0: not known yet
   std::optional<Duration> last_contact_age = {};  ///< time since last_contact
-  std::uint64_t fsm_pending = 0;         ///< committed entries that wait for the state machine
-  std::vector<PeerProgress> peers = {};  ///< on a leader: every other server
-  std::string leader_published = {};     ///< Config::published of `leader`; empty: not known
+  std::uint64_t fsm_pending = 0;           ///< committed entries that wait for the state machine
+  std::vector<PeerProgress> peers = {};    ///< on a leader: every other server
+  std::string leader_published = {};       ///< Config::published of `leader`; empty: not known
+  std::optional<LongWork> long_work = {};  ///< as in the last LongWorkChanged
 };
 
 const char* to_string(Role role);  ///< as in hashicorp/raft, e.g. `Follower`

@@ -256,5 +256,43 @@ TEST_P(NodeSays, YesToManyCommandsAtOnceInTheirOrder) {
   }
 }
 
+TEST_P(NodeSays, HowFarASlowStateMachineHasAppliedTheLog) {
+  found({.servers = 1, .founders = 1, .slow_fsm = true});
+  wait_for_leader();
+  std::vector<AnyEvent> seen;
+  const Subscription subscription =
+      raft(0).observe_all([&](const AnyEvent& event) { seen.push_back(event); });
+  add_at_once(0, 10);
+  EXPECT_TRUE(only<LongWorkChanged>(seen).empty()) << "it took less than a second";
+  add_at_once(0, 500);
+  const auto reports = only<LongWorkChanged>(seen);
+  ASSERT_GE(reports.size(), 3U);
+  ASSERT_TRUE(reports[0].work && reports[1].work);
+  EXPECT_EQ(reports[0].work->kind, LongWork::Kind::apply_log);
+  EXPECT_LT(reports[0].work->done, reports[1].work->done);
+  EXPECT_EQ(reports[1].work->total, status(0).commit_index.value);
+  EXPECT_FALSE(reports.back().work);
+}
+
+TEST_P(NodeSays, ThatItReceivesAndRestoresASnapshot) {
+  found({.servers = 2, .founders = 1, .adjust = [](testing::SimClusterOptions& options) {
+           options.config.trailing_logs = 0;
+           options.make_fsm = [](std::size_t) { return std::make_shared<TextFsm>(); };
+         }});
+  add(wait_for_leader(), 5);
+  ASSERT_TRUE(await(raft(0).snapshot()));
+  cluster->set_lane_slow(1, Lane::snapshot, 3s);
+  cluster->set_lane_slow(1, Lane::fsm, 60s);
+  ASSERT_TRUE(await(raft(0).add_nonvoter(server(1), {})));
+  ASSERT_TRUE(run_until([&] { return status(1).long_work.has_value(); }));
+  EXPECT_EQ(status(1).long_work->kind, LongWork::Kind::receive_snapshot);
+  EXPECT_EQ(status(1).long_work->total, 40U);
+  EXPECT_TRUE(status(0).peers.at(0).needs_snapshot);
+  EXPECT_TRUE(run_until([&] {
+    return status(1).long_work.value_or(LongWork{}).kind == LongWork::Kind::restore_snapshot;
+  }));
+  EXPECT_TRUE(run_until([&] { return !status(1).long_work; }, 200s));
+}
+
 }  // namespace
 }  // namespace proa

@@ -66,15 +66,17 @@ void Readiness::check_commit(const Status& status, Done done) {
 }
 
 void Readiness::wait_applied(LogIndex committed, Done done) {
-  raft_->wait_applied(committed).within(kLimit).then([weak = weak_from_this(), committed,
-                                                      done = std::move(done)](
-                                                         Result<LogIndex> applied) mutable {
-    const auto self = weak.lock();
-    if (self == nullptr) return;
-    if (applied) return done(missing({}, {}));
-    done(missing("caught up", "applied index " + to_string(self->raft_->status().applied_index) +
-                                  " of " + to_string(committed)));
-  });
+  raft_->wait_applied(committed).within(kLimit).then(
+      [weak = weak_from_this(), committed,
+       done = std::move(done)](Result<LogIndex> applied) mutable {
+        const auto self = weak.lock();
+        if (self == nullptr) return;
+        if (applied) return done(missing({}, {}));
+        const Status now = self->raft_->status();
+        done(missing("caught up", "applied index " + to_string(now.applied_index) + " of " +
+                                      to_string(committed) +
+                                      (now.long_work ? "; " + to_string(*now.long_work) : "")));
+      });
 }
 
 }  // namespace proa::server

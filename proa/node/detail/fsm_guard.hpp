@@ -28,7 +28,9 @@ class FsmGuard final : public Fsm {
     return std::make_unique<View>(std::move(inner), logger_);
   }
   Result<void> restore(ByteSource& source) override { return restore(source, {}); }
-  Result<void> restore(ByteSource& source, LogIndex last) override;  ///< logs its progress
+  Result<void> restore(ByteSource& source, LogIndex last) override {
+    return guard(*logger_, "restore", [&] { return inner_->restore(source, last); });
+  }
   void configuration_committed(LogIndex index, const Configuration& configuration) override {
     guard(*logger_, "configuration_committed",
           [&] { inner_->configuration_committed(index, configuration); });

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "proa/base/logger.hpp"
 #include "proa/port/fsm.hpp"
 #include "proa/port/log_store.hpp"
 #include "proa/port/snapshot_store.hpp"
@@ -11,9 +12,10 @@ namespace proa {
 /// Restores the state machine from the newest readable snapshot, unless the state machine has more
 /// on its own disk. Returns nothing if there is no snapshot. Errors: corrupt, if none of them can
 /// be read.
-Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots);
+Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots,
+                                                   Logger& logger);
 
-/// Runs the entries after `applied` up to `until` through the state machine.
-Result<void> replay(Fsm& fsm, const LogStore& logs, LogIndex applied, LogIndex until);
+/// Runs the entries through the state machine.
+Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, Logger& logger);
 
 }  // namespace proa
