@@ -71,6 +71,14 @@ Result<void> check_added_fields(const Config& config) {
 
 }  // namespace
 
+bool checks_snapshots_by_default() {
+#ifdef PROA_CHECK_SNAPSHOTS
+  return true;
+#else
+  return false;
+#endif
+}
+
 Result<void> validate(const Config& config) {
   if (config.protocol_version != 3) {
     return invalid("protocol_version " + std::to_string(config.protocol_version) +

@@ -31,6 +31,8 @@ struct ReloadableConfig {
   friend bool operator==(const ReloadableConfig&, const ReloadableConfig&) = default;
 };
 
+bool checks_snapshots_by_default();  ///< true in a debug build of the library
+
 /// Settings of one node. The first part is that of hashicorp/raft, with its bounds and, except for
 /// append_entries_max (64 there), its defaults.
 struct Config : ReloadableConfig {
@@ -84,6 +86,11 @@ struct Config : ReloadableConfig {
   /// applied it, with the leader's response, however far behind this server is. Set it on every
   /// server. nullptr: it completes once this server has applied it, with its own response.
   std::shared_ptr<ResponseCodec> responses = {};
+
+  /// Finds a Fsm::Snapshot that refers to state which apply changes. Each snapshot is also taken
+  /// and written on the fsm lane, where no command runs meanwhile. If the bytes of both differ, the
+  /// log gets an error.
+  bool check_snapshots = checks_snapshots_by_default();
 };
 
 /// Checks the rules of hashicorp/raft's ValidateConfig in the same order, then the other fields.

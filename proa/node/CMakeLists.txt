@@ -1,10 +1,10 @@
 proa_library(node
   LAYER   4
   DEPS    base model port core wire driver transport
-  HEADERS bootstrap.hpp detail/create.hpp detail/find_cluster.hpp detail/forwarded_calls.hpp
+  HEADERS bootstrap.hpp detail/checked_snapshot.hpp detail/create.hpp detail/find_cluster.hpp detail/forwarded_calls.hpp
           detail/fsm_guard.hpp detail/inner.hpp detail/leader_text.hpp detail/publisher.hpp detail/restore_newest.hpp
           event.hpp raft.hpp recover.hpp status.hpp stored_configuration.hpp
-  SOURCES bootstrap.cpp create.cpp find_cluster.cpp forwarded_calls.cpp fsm_guard.cpp
+  SOURCES bootstrap.cpp checked_snapshot.cpp create.cpp find_cluster.cpp forwarded_calls.cpp fsm_guard.cpp
           leader_text.cpp publisher.cpp raft.cpp recover.cpp restore_newest.cpp stored_configuration.cpp
   TESTS   cluster_identity_test.cpp forwarding_test.cpp fsm_guard_test.cpp hung_disk_test.cpp
           live_bootstrap_test.cpp membership_test.cpp metrics_test.cpp open_snapshot_test.cpp

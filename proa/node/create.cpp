@@ -105,7 +105,10 @@ Result<std::shared_ptr<CallPort>> calls_of(const RaftParts& parts) {
 Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<driver::Probe> probe) {
   PROA_TRY(validate(parts.config));
   PROA_TRY(check_parts(parts));
-  parts.fsm = std::make_shared<FsmGuard>(std::move(parts.fsm), parts.config.logger);
+  // The simulator compares snapshots itself, and a seed must run alike in every build.
+  const bool checks_snapshots = parts.config.check_snapshots && probe == nullptr;
+  parts.fsm =
+      std::make_shared<FsmGuard>(std::move(parts.fsm), parts.config.logger, checks_snapshots);
   PROA_TRY(const std::shared_ptr<CallPort> calls, calls_of(parts));
   PROA_TRY(core::StoredState restored, recover(parts));
   PROA_TRY(const LogIndex applied, replay(parts, restored));

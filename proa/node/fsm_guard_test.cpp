@@ -3,6 +3,7 @@
 #include <iostream>
 #include <stdexcept>
 
+#include "proa/node/detail/fsm_guard.hpp"
 #include "proa/node/detail/memory_servers_test.hpp"
 #include "proa/node/detail/restore_newest.hpp"
 
@@ -64,6 +65,31 @@ TEST(ALargeSnapshot, HasLinesOfProgressAtAStart) {
             "raft: restores a snapshot: 0 of 20000000 bytes\n"
             "raft: restores a snapshot: 16777216 of 20000000 bytes\n"
             "raft: restored a snapshot up to index 9, 20000000 bytes\n");
+}
+
+/// Its view claims to be a copy and is none.
+struct SharingFsm final : ThrowingFsm {
+  struct View final : Snapshot {
+    explicit View(const std::string& of) : text(of) {}
+    Result<void> write_to(SnapshotSink& sink) override { return sink.write(view_of(text)); }
+    bool is_copy() const override { return true; }
+    const std::string& text;
+  };
+  Result<std::unique_ptr<Snapshot>> snapshot() override { return std::make_unique<View>(text); }
+  std::string text = "a";
+};
+
+TEST(ACheckedSnapshot, IsReportedIfItsStateChangesBeforeItIsWritten) {
+  for (const bool changes : {false, true}) {
+    const auto lines = std::make_shared<Lines>();
+    const auto fsm = std::make_shared<SharingFsm>();
+    const auto view = FsmGuard{fsm, lines, true}.snapshot();
+    if (changes) fsm->text = "b";
+    MemorySnapshotStore snapshots;
+    const auto sink = snapshots.create({});
+    ASSERT_TRUE(view && sink && (*view)->write_to(**sink));
+    EXPECT_EQ(lines->all.find("differs from the state") != std::string::npos, changes);
+  }
 }
 
 struct ThrowingStateMachine : MemoryServers {};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "proa/base/logger.hpp"
+#include "proa/node/detail/checked_snapshot.hpp"
 #include "proa/port/fsm.hpp"
 
 namespace proa {
@@ -15,14 +16,17 @@ namespace proa {
 /// Calls the application's state machine. Threads: as Fsm.
 class FsmGuard final : public Fsm {
  public:
-  FsmGuard(std::shared_ptr<Fsm> inner, std::shared_ptr<Logger> logger)
-      : inner_(std::move(inner)), logger_(std::move(logger)) {}
+  FsmGuard(std::shared_ptr<Fsm> inner, std::shared_ptr<Logger> logger,
+           bool checks_snapshots = false)
+      : inner_(std::move(inner)), logger_(std::move(logger)), checks_snapshots_(checks_snapshots) {}
 
   void apply(std::span<const Committed> batch, Responses& responses) override {
     guard(*logger_, "apply", [&] { inner_->apply(batch, responses); });
   }
   Result<std::unique_ptr<Snapshot>> snapshot() override {
-    PROA_TRY(auto inner, guard(*logger_, "snapshot", [&] { return inner_->snapshot(); }));
+    PROA_TRY(auto inner, guard(*logger_, "snapshot", [&] {
+               return checks_snapshots_ ? checked_snapshot(*inner_, logger_) : inner_->snapshot();
+             }));
     if (inner == nullptr)
       return fail(Errc::invalid_config, "Fsm::snapshot returned a null pointer");
     return std::make_unique<View>(std::move(inner), logger_);
@@ -64,6 +68,7 @@ class FsmGuard final : public Fsm {
 
   std::shared_ptr<Fsm> inner_;
   std::shared_ptr<Logger> logger_;
+  bool checks_snapshots_;
 };
 
 }  // namespace proa
