@@ -118,6 +118,8 @@ TEST_F(Measured, LoadIsTheShareOfEachSecondInTurns) {
   EXPECT_TRUE(load.report_if_due(t0 + 1s));
   EXPECT_EQ(metrics->last("raft.thread.main.saturation"), 0.5);
   EXPECT_EQ(metrics->last("raft.thread.fsm.saturation"), 0.25);
+  // An end without a beginning, as in hashicorp/raft's TestSaturationMetric_IncorrectUsage.
+  load.on_turn_end(t0 + 1500ms, false);
   EXPECT_TRUE(load.report_if_due(t0 + 2s));
   EXPECT_EQ(metrics->last("raft.thread.main.saturation"), 0);
 }

@@ -423,5 +423,18 @@ TEST_F(NetPeers, AskTheAddressProviderWhereAServerIs) {
   EXPECT_TRUE(lines->contain("the catalogue is down"));
 }
 
+TEST_F(NetPeers, AskTheAddressProviderForVotesAndSnapshotsToo) {
+  restart({.addresses = std::make_shared<KnowsB>()});
+  to_b = a->connect({.id = {"b"}, .address = {"old"}});
+  Respond done = note();
+  to_b->send(Channel::control,
+             Request{RequestVoteRequest{.term = {1}, .candidate = hand::leader()}}, done);
+  to_b->send_snapshot({.term = {1}, .leader = hand::leader(), .snapshot = {.size = 1}},
+                      std::make_shared<BytePipe>(), note());
+  settle();
+  EXPECT_EQ(at_b.requests.size(), 1U);
+  EXPECT_EQ(at_b.installs.size(), 1U);
+}
+
 }  // namespace
 }  // namespace proa

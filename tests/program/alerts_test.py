@@ -9,6 +9,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import tempfile
 import unittest
 
 import program_test
@@ -31,6 +32,11 @@ def metrics_in(expression):
     return {name for name in names if name not in PROMQL}
 
 
+def panel_expressions():
+    dashboard = json.loads((MONITORING / "dashboard.json").read_text())
+    return [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
+
+
 class AlertRules(unittest.TestCase):
     def promtool(self, *words):
         done = subprocess.run([PROMTOOL, *words], capture_output=True, text=True, check=False,
@@ -41,6 +47,14 @@ class AlertRules(unittest.TestCase):
 
     def test_prometheus_accepts_the_rules(self):
         self.promtool("check", "rules", "alerts.yaml")
+
+    def test_prometheus_accepts_the_queries_of_the_dashboard(self):
+        rules = [{"record": f"panel{number}", "expr": expression.replace("$__rate_interval", "1m")}
+                 for number, expression in enumerate(panel_expressions())]
+        with tempfile.NamedTemporaryFile("w") as file:
+            json.dump({"groups": [{"name": "dashboard", "rules": rules}]}, file)
+            file.flush()
+            self.promtool("check", "rules", file.name)
 
     def test_the_alerts_tell_a_healthy_cluster_from_others(self):
         self.promtool("test", "rules", "alerts_test.yaml")
@@ -55,9 +69,7 @@ class Dashboard(HttpTest):
 
     def test_every_metric_that_it_and_the_alerts_use_is_exported(self):
         rules = re.findall(r"^ +expr: (.+)$", (MONITORING / "alerts.yaml").read_text(), re.MULTILINE)
-        dashboard = json.loads((MONITORING / "dashboard.json").read_text())
-        panels = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
-        used = set().union(*map(metrics_in, rules + panels)) - {"up"}
+        used = set().union(*map(metrics_in, rules + panel_expressions())) - {"up"}
         self.assertGreater(len(used), 15)
 
         cluster = self.cluster()

@@ -15,7 +15,7 @@ struct Plan : testing::World {
   std::size_t command_bytes_max = 256;
   std::size_t ballast_bytes = 0;  ///< filler in each snapshot
   Duration at_least = std::chrono::seconds{80};
-  std::uint64_t writes_at_least = 500;  ///< if at_most allows it; a tenth is required
+  std::uint64_t writes_at_least = 500;  ///< if at_most allows it; a fiftieth is required
   Duration quiet_at_most =
       std::chrono::seconds{420};  ///< to reach the events that a campaign must have
   Duration at_most = std::chrono::seconds{600};
