@@ -280,6 +280,10 @@ void Driver::carry_out(core::Effects& effects) {
     listener_->on_event(event);
   if (effects.removed) leave_when_applied();
   log_cache_.evict(view_.durable_index, parts_.config.tail_cache_bytes_max);
+  LogIndex unneeded = applier_.applied();
+  for (const PeerProgress& peer : view_.peers)
+    unneeded = std::min(unneeded, peer.match_index);
+  log_cache_.release(unneeded);
 }
 
 void Driver::apply_next() {

@@ -12,8 +12,10 @@ namespace {
 /// The commands of one call of apply.
 class Call final : public Responses {
  public:
-  Call(Fsm& fsm, LogIndex first, FsmAnswers& answers)
-      : fsm_(fsm), first_(first), done_(fsm.durable_index()), answers_(answers) {}
+  Call(Fsm& fsm, const EntryView& entries, FsmAnswers& answers)
+      : fsm_(fsm), first_(entries.first_index()), done_(fsm.durable_index()), answers_(answers) {
+    commands_.reserve(entries.size());
+  }
 
   void add(const Entry& entry) {
     if (entry.index <= done_) return;
@@ -80,7 +82,7 @@ Result<void> run(Fsm& fsm, const Entry& entry, Call& call, LogIndex& last_change
 Result<void> run(Fsm& fsm, const EntryView& entries, FsmAnswers& answers) {
   if (entries.empty()) return {};
   if (!answers.wanted.empty()) answers.responses.resize(answers.wanted.size());
-  Call call{fsm, entries.first_index(), answers};
+  Call call{fsm, entries, answers};
   for (const EntryRun& part : entries.runs()) {
     for (const Entry& entry : part.entries())
       PROA_TRY(run(fsm, entry, call, answers.last_change));

@@ -63,7 +63,13 @@ void LogCache::persisted(LogIndex durable) {
 
 void LogCache::evict(LogIndex durable, std::size_t bytes_max) {
   persisted(durable);
-  while (memory_bytes_ > bytes_max && durable_runs_ > 0) {
+  drop_durable(next_, bytes_max);
+}
+
+void LogCache::release(LogIndex last) { drop_durable(last, kUnneededBytesMax); }
+
+void LogCache::drop_durable(LogIndex last, std::size_t bytes_max) {
+  while (memory_bytes_ > bytes_max && durable_runs_ > 0 && runs_.front().last() <= last) {
     memory_bytes_ -= runs_.front().bytes;
     runs_.pop_front();
     --durable_runs_;

@@ -28,6 +28,11 @@ class LogCache {
   void persisted(LogIndex durable);
   /// As persisted(), then drops the oldest durable entries until at most `bytes_max` are held.
   void evict(LogIndex durable, std::size_t bytes_max);
+  /// Drops durable entries up to `last`, which no peer and no state machine waits for, until at
+  /// most kUnneededBytesMax are held. Their memory is used again while the processor's cache has
+  /// it.
+  void release(LogIndex last);
+  static constexpr std::size_t kUnneededBytesMax = std::size_t{256} << 10;
 
   /// std::nullopt unless all of `range` is in memory.
   std::optional<EntryView> view(IndexRange range) const;
@@ -41,6 +46,7 @@ class LogCache {
     LogIndex last() const { return previous(first + (run.end - run.begin)); }
   };
   void cut(LogIndex from);
+  void drop_durable(LogIndex last, std::size_t bytes_max);
 
   std::deque<Held> runs_;
   LogIndex next_;

@@ -100,5 +100,19 @@ TEST_F(CachedLog, ContinuesAtTheNewIndexAfterARestart) {
   EXPECT_EQ(terms(10, 10), "4 ");
 }
 
+TEST_F(CachedLog, ReleasesOnlyDurableEntriesThatNoServerWaitsFor) {
+  for (std::uint64_t index = 1; index <= 10'000; ++index)
+    cache.append(entries_at(index, {1}));
+  cache.persisted({100});
+  cache.release({50});
+  EXPECT_EQ(cache.first_index(), LogIndex{51});
+  cache.release({10'000});
+  EXPECT_EQ(cache.first_index(), LogIndex{101});
+  cache.persisted({10'000});
+  cache.release({10'000});
+  EXPECT_LE(cache.memory_bytes(), LogCache::kUnneededBytesMax);
+  EXPECT_EQ(terms(9'999, 10'000), "1 1 ");
+}
+
 }  // namespace
 }  // namespace proa::driver

@@ -21,7 +21,7 @@ PendingEntries::Position PendingEntries::find(LogIndex first) const {
 std::vector<bool> PendingEntries::waiting_in(IndexRange range) const {
   std::vector<bool> waiting;
   for (Position at = find(range.first); at != open_.end() && at->index <= range.last; ++at) {
-    waiting.resize(range.size());
+    if (waiting.empty()) waiting.resize(range.size());
     waiting[at->index.value - range.first.value] = true;
   }
   return waiting;

@@ -68,6 +68,7 @@ EntryView EntryView::sub(IndexRange range) const {
   PROA_ASSERT(!empty());
   PROA_ASSERT(first_index() <= range.first);
   PROA_ASSERT(range.last <= last_index());
+  if (range.size() == size_) return *this;
   for (const EntryRun& run : runs()) {
     const LogIndex first = run.entries().front().index;
     const LogIndex last = run.entries().back().index;

@@ -66,7 +66,11 @@ int write_all(int fd, std::uint64_t offset, std::span<const std::byte> bytes, bo
 
 std::optional<int> DirectWriter::write(const UniqueFd& file, std::uint64_t offset,
                                        std::span<const ByteView> pieces, std::size_t bytes) {
-  if (impossible_ || (!fd_.valid() && !open(file))) return std::nullopt;
+  if (!fd_.valid() && !impossible_ && open(file)) {
+    // A start has read the whole segment. Each write would have to remove its part from the cache.
+    (void)::posix_fadvise(file.get(), static_cast<off_t>(offset), 0, POSIX_FADV_DONTNEED);
+  }
+  if (impossible_) return std::nullopt;
   std::size_t left = bytes;
   const bool needs_copy = !is_aligned(pieces);
   if (needs_copy) make_buffer(std::min(left, kBufferBytesMax));
