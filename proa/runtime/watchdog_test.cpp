@@ -67,18 +67,18 @@ TEST(WatchdogReports, NothingAboutADestroyedLane) {
   EXPECT_THAT(log->lines, IsEmpty());
 }
 
-// The 99th percentile: of the last 256 tasks at most two may have taken longer than the limit.
-TEST(RecentDurationsOfALane, AreQuickWithAtMostTwoSlowOnes) {
+// The 95th percentile: of the last 256 tasks at most 12 may have taken longer than the limit.
+TEST(RecentDurationsOfALane, AreQuickWithAtMostTwelveSlowOnes) {
   const Duration limit = std::chrono::microseconds{500};
   RecentDurations recent(limit);
   EXPECT_TRUE(recent.quick());
-  recent.add(limit);
-  recent.add(limit);
+  for (int task = 0; task < 12; ++task)
+    recent.add(limit);
   EXPECT_TRUE(recent.quick());
   recent.add(limit);
   EXPECT_FALSE(recent.quick());
 
-  for (int task = 0; task < 253; ++task)
+  for (int task = 0; task < 243; ++task)
     recent.add(limit - Duration{1});
   EXPECT_FALSE(recent.quick());
   recent.add(limit - Duration{1});

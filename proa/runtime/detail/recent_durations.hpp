@@ -7,7 +7,7 @@
 
 namespace proa::detail {
 
-/// Whether the 99th percentile of a lane's last 256 tasks is below the limit: at most two took
+/// Whether the 95th percentile of a lane's last 256 tasks is below the limit: at most 12 took
 /// longer. A new lane counts as quick. Threads: one at a time.
 class RecentDurations {
  public:
@@ -23,7 +23,7 @@ class RecentDurations {
 
  private:
   static constexpr std::size_t kWindow = 256;
-  static constexpr std::size_t kSlowMax = kWindow / 100;
+  static constexpr std::size_t kSlowMax = kWindow / 20;
 
   Duration limit_;
   std::bitset<kWindow> slow_;
