@@ -20,6 +20,7 @@ from ports import free_ports  # noqa: E402
 from servers import Cluster, Process  # noqa: E402
 
 CLIENTS = 50
+PROA, REDIS = "Proa, three servers", "redis-server"  # the bars compare these
 
 
 @dataclasses.dataclass(frozen=True)
@@ -51,24 +52,28 @@ def redis_program() -> str | None:
 
 
 @contextlib.contextmanager
-def redis_server(folder: pathlib.Path) -> Iterator[int]:
+def redis_server(folder: pathlib.Path, *words: object) -> Iterator[int]:
     """Its port."""
+    folder.mkdir()
     program = folder / "redis-server"
     program.symlink_to(str(redis_program()))
     port = free_ports(1)[0]
     server = Process([program, "--port", port, "--bind", "127.0.0.1", "--dir", folder, "--save", "",
-                      "--appendonly", "yes", "--appendfsync", "always"])
+                      "--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", 0,
+                      *words])
     try:
         server.wait_line("Ready to accept connections")
+        if "--replicaof" in words:
+            server.wait_line("Background AOF rewrite finished successfully")
         yield port
     finally:
         server.kill()
 
 
 @contextlib.contextmanager
-def proa_servers(program: pathlib.Path, folder: pathlib.Path) -> Iterator[int]:
-    """The port of the leader of three."""
-    cluster = Cluster(program, folder)
+def proa_servers(program: pathlib.Path, folder: pathlib.Path, size: int) -> Iterator[int]:
+    """The port of the leader."""
+    cluster = Cluster(program, folder, size)
     try:
         cluster.start_all()
         yield cluster.member(cluster.wait_leader()).clients
@@ -87,10 +92,17 @@ def requests_per_second(port: int, test: Test, requests: int) -> float:
 
 
 def measure(program: pathlib.Path, folder: pathlib.Path, rounds: int, share_of_requests: float) -> Rates:
-    rates: Rates = {test.name: {"Proa": [], "redis-server": []} for test in TESTS}
-    with redis_server(folder) as redis, proa_servers(program, folder) as proa:
+    with contextlib.ExitStack() as running:
+        start = running.enter_context
+        master = start(redis_server(folder / "master"))
+        for replica in ("replica1", "replica2"):
+            start(redis_server(folder / replica, "--replicaof", "127.0.0.1", master))
+        servers = [(PROA, start(proa_servers(program, folder / "three", 3))),
+                   (REDIS, start(redis_server(folder / "redis"))),
+                   ("Proa, one server", start(proa_servers(program, folder / "one", 1))),
+                   ("redis-server, two replicas", master)]
+        rates: Rates = {test.name: {name: [] for name, _ in servers} for test in TESTS}
         for number in range(rounds):
-            servers = [("Proa", proa), ("redis-server", redis)]
             for test in TESTS:
                 for name, port in servers if number % 2 else reversed(servers):
                     requests = int(test.requests * share_of_requests)
@@ -99,8 +111,8 @@ def measure(program: pathlib.Path, folder: pathlib.Path, rounds: int, share_of_r
 
 
 def server_table(rates: Rates) -> str:
-    return table(("redis-benchmark, 50 clients", "Proa, three servers", "redis-server"),
-                 [(name, *(f"{statistics.median(of[server]):,.0f}" for server in ("Proa", "redis-server")))
+    return table(("redis-benchmark, 50 clients", *rates["SET"]),
+                 [(name, *(f"{statistics.median(of[server]):,.0f}" for server in of))
                   for name, of in rates.items()])
 
 
@@ -111,7 +123,7 @@ def server_bars(rates: Rates | None) -> list[Bar]:
         figure = None
         if rates:
             of = rates[test.name]
-            figure = statistics.median(a / b for a, b in zip(of["Proa"], of["redis-server"]))
+            figure = statistics.median(a / b for a, b in zip(of[PROA], of[REDIS]))
         bars.append(Bar(f"{test.name}, {CLIENTS} clients: requests/s / redis-server, appendfsync always",
                         test.share, figure, why=missing()))
     return bars

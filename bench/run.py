@@ -5,8 +5,8 @@
                  [--starts 7] [--seconds 2] [--clients 1 16 256 1024] [--proposers loop thread]
                  [--against OTHER-BIN-FOLDER]
 
-Prints tables and the project's bars, met or missed. The parts are writes, server, start, memory and
-failover. Programs that are compared run in turn, so that other load on the machine affects all of them.
+Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, server, start,
+memory and failover. Programs that are compared run in turn, so that other load affects all of them.
 --quick takes about a minute. --docs also writes tables, bars and a plot to docs/. The second line of
 options is for writes; --against also measures the programs of another build. The exit status is 1 only if
 a command failed.
@@ -20,10 +20,12 @@ import tempfile
 
 import failover
 import long_log
+import machine
 import memory
 import plot
 import redis_benchmark
 import tables
+import tenfold
 import writes
 
 DOCS = pathlib.Path(__file__).resolve().parents[1] / "docs"
@@ -39,9 +41,12 @@ def folder_for(arguments, part):
         yield pathlib.Path(folder)
 
 
+def load_of(arguments):
+    return writes.Load(arguments.clients, arguments.seconds, warm_up=0.1 if arguments.quick else 0.5)
+
+
 def measure_writes(arguments):
-    load = writes.Load(arguments.clients, arguments.seconds, warm_up=0.2 if arguments.quick else 0.5,
-                       rounds=300 if arguments.quick else 1500)
+    load = load_of(arguments)
     programs = writes.programs_of(arguments.binaries, arguments.proposers, arguments.against)
     starts = []
     for number in range(1, arguments.starts + 1):
@@ -62,6 +67,18 @@ def measure_writes(arguments):
     return text, writes.write_bars(starts)
 
 
+def measure_machine(arguments):
+    with folder_for(arguments, "machine") as folder:
+        starts = [machine.one_start(arguments.binaries, folder, load_of(arguments))
+                  for _ in range(arguments.starts)]
+    return [f"Medians, starts: {len(starts)}", machine.share_table(starts)], []
+
+
+def measure_tenfold(arguments):
+    with folder_for(arguments, "tenfold") as folder:
+        return [tenfold.measure(arguments.binaries, folder, arguments.seconds / 2)], []
+
+
 def measure_server(arguments):
     if redis_benchmark.missing():
         return [], redis_benchmark.server_bars(None)
@@ -69,7 +86,7 @@ def measure_server(arguments):
         rates = redis_benchmark.measure(arguments.binaries / "proa", folder,
                                         rounds=1 if arguments.quick else 5,
                                         share_of_requests=0.1 if arguments.quick else 1)
-    return (["Requests a second; `redis-server` is not replicated and syncs each write:",
+    return (["Requests a second; every server syncs each write:",
              redis_benchmark.server_table(rates)], redis_benchmark.server_bars(rates))
 
 
@@ -100,8 +117,9 @@ def measure_failover(arguments):
     return [], [failover.failover_bar(seconds)]
 
 
-PARTS = {"writes": measure_writes, "server": measure_server, "start": measure_start,
-         "memory": measure_memory, "failover": measure_failover}
+PARTS = {"writes": measure_writes, "machine": measure_machine, "tenfold": measure_tenfold,
+         "server": measure_server, "start": measure_start, "memory": measure_memory,
+         "failover": measure_failover}
 
 
 def parse_arguments():
@@ -113,7 +131,7 @@ def parse_arguments():
     parser.add_argument("--data", default=".", help="a folder on the disk to measure")
     parser.add_argument("--docs", action="store_true", help="write the figures to docs/performance.md")
     parser.add_argument("--starts", type=int, help="7, or 1 with --quick")
-    parser.add_argument("--seconds", type=float, help="measured time of a run: 2, or 0.5 with --quick")
+    parser.add_argument("--seconds", type=float, help="measured time of a run: 2, or 0.2 with --quick")
     parser.add_argument("--clients", type=int, nargs="+", default=[1, 16, 256, 1024])
     parser.add_argument("--proposers", nargs="+", choices=KINDS, default=KINDS)
     parser.add_argument("--against", type=pathlib.Path, help="programs of another build")
@@ -121,7 +139,7 @@ def parse_arguments():
     if arguments.docs and (arguments.quick or arguments.against):
         parser.error("--docs needs a full run, without --quick and --against")
     arguments.starts = arguments.starts or (1 if arguments.quick else 7)
-    arguments.seconds = arguments.seconds or (0.5 if arguments.quick else 2)
+    arguments.seconds = arguments.seconds or (0.2 if arguments.quick else 2)
     return arguments
 
 
@@ -138,7 +156,7 @@ def main():
         for block in text:
             print(block + "\n", flush=True)
         if arguments.docs:
-            write_to_docs(part, "\n\n".join([*text, tables.bar_table(bars)]))
+            write_to_docs(part, "\n\n".join([*text, tables.bar_table(bars)] if bars else text))
         all_bars += bars
     print(tables.bar_table(all_bars))
 

@@ -36,7 +36,6 @@ class Load:
     clients: Sequence[int]
     seconds: float
     warm_up: float
-    rounds: int  # of the bare write path
 
     def words(self) -> list[str]:
         return ["--clients", ",".join(map(str, self.clients)), "--seconds", str(self.seconds),
@@ -70,10 +69,11 @@ def programs_of(binaries: pathlib.Path, kinds: Sequence[str],
 
 
 def bare_write_path(binaries: pathlib.Path, folder: pathlib.Path,
-                    load: Load) -> tuple[dict[int, Row], dict[str, Row]]:
+                    load: Load, *words: str) -> tuple[dict[int, Row], dict[str, Row]]:
     report = folder / "floor.json"
     subprocess.run([binaries / "bare_write_path", "--dir", folder, "--json", report, "--probes", "300",
-                    "--rounds", str(load.rounds), "--commands", ",".join(map(str, load.clients))],
+                    "--rounds", "100", "--at-least", f"{1000 * load.seconds:.0f}",
+                    "--commands", ",".join(map(str, load.clients)), *words],
                    check=True, stdout=subprocess.DEVNULL)
     measured = json.loads(report.read_text(encoding="utf-8"))
     return ({row["commands"]: row for row in measured["rounds"]},

@@ -1,22 +1,27 @@
 // Measures writes on three durable servers, one process each, on loopback. The clients run in the
 // leader's process. Prints one line of JSON per run; bench/run.py compares it with bare_write_path.
+// At the end it kills all three, and fails unless two logs hold every acknowledged write.
 
 #include <CLI/CLI.hpp>
 #include <boost/json.hpp>
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
 #include <thread>
 
 #include "bench/cluster/load.hpp"
 #include "bench/cluster/process.hpp"
 #include "bench/cluster/server.hpp"
 #include "bench/cluster/stage_times.hpp"
+#include "proa/runtime/posix_file_system.hpp"
 
 namespace proa::bench {
 namespace {
 
 namespace json = boost::json;
 using namespace std::chrono_literals;
+
+constexpr const char* kAcknowledged = "/acknowledged";  ///< file with the last such index
 
 struct Arguments {
   std::string follower = {};  ///< set: only run this follower
@@ -86,6 +91,7 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
   return {
       {"clients", options.clients},
       {"commits", result.commits},
+      {"last_index", leader.raft->status().last_log.index.value},
       {"errors", result.errors},
       {"commits_per_second", commits / seconds},
       {"p50_us", microseconds(result.latency.quantile(500))},
@@ -118,6 +124,7 @@ void use_old_segments(RunningServer& leader, std::size_t command_bytes) {
   }
 }
 
+/// Ends this process with SIGKILL. Returns only an error.
 Result<void> run_leader(const Arguments& arguments) {
   std::string servers;
   for (const std::uint16_t port : free_ports(3)) {
@@ -158,9 +165,41 @@ Result<void> run_leader(const Arguments& arguments) {
     std::printf("%s\n", json::serialize(result).c_str());
     std::fflush(stdout);
   }
+  LogIndex acknowledged;  // read on the loop, after the turn of the last answer
+  Fn<void()> look = [&] { acknowledged = leader.raft->status().applied_index; };
+  leader.runtime->run_on_loop(look);
+  std::ofstream{arguments.data + kAcknowledged} << acknowledged.value;
   stop(meter.processes[1]);
   stop(meter.processes[2]);
+  stop(getpid());
   return {};
+}
+
+/// Reads the log up to `last`, which checks its checksums. Compaction may have removed its
+/// beginning.
+Result<void> read_log(const std::string& directory, LogIndex last) {
+  Wal log{std::make_shared<PosixFileSystem>(), directory, {}};
+  PROA_TRY(const LogSummary summary, log.open());
+  for (LogIndex first = summary.log.entries.first; first <= last;) {
+    PROA_TRY(const EntryView entries, log.read({.first = first, .last = last}, 1U << 20));
+    first = next(entries.last_index());
+  }
+  return {};
+}
+
+Result<void> check_logs(const std::string& data) {
+  LogIndex acknowledged;
+  if (!(std::ifstream{data + kAcknowledged} >> acknowledged.value)) {
+    return fail(Errc::io_error, "the leader ended before its last run");
+  }
+  int whole = 0;
+  std::string failures;
+  for (const char* log : {"/n1/wal", "/n2/wal", "/n3/wal"}) {
+    const Result<void> read = read_log(data + log, acknowledged);
+    if (read && ++whole == 2) return {};
+    if (!read) failures += "\n  " + data + log + ": " + read.error().detail;
+  }
+  return fail(Errc::corrupt, "no majority holds the acknowledged writes:" + failures);
 }
 
 int run(Arguments arguments) {
@@ -168,7 +207,8 @@ int run(Arguments arguments) {
   const std::filesystem::path data =
       std::filesystem::path{arguments.data} / ("cluster-load-" + std::to_string(getpid()));
   arguments.data = data.string();
-  const Result<void> done = run_leader(arguments);
+  run_in_child([&] { return fail_with(run_leader(arguments).error()); });
+  const Result<void> done = check_logs(arguments.data);
   std::error_code ignored;  // leftovers are in the folder that the caller named
   std::filesystem::remove_all(data, ignored);
   return done ? 0 : fail_with(done.error());

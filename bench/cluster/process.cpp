@@ -66,6 +66,16 @@ pid_t start_self(const std::vector<std::string>& arguments) {
   die("execv");
 }
 
+void run_in_child(const std::function<int()>& work) {
+  const pid_t child = fork();
+  if (child < 0) die("fork");
+  if (child == 0) {
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    std::_Exit(work());
+  }
+  if (waitpid(child, nullptr, 0) != child) die("waitpid");
+}
+
 void stop(pid_t process) {
   kill(process, SIGKILL);
   waitpid(process, nullptr, 0);

@@ -3,6 +3,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -21,5 +22,7 @@ void stop(pid_t process);
 
 /// Free ports of loopback.
 std::vector<std::uint16_t> free_ports(std::size_t count);
+/// Waits until the child process has ended. This process must have one thread.
+void run_in_child(const std::function<int()>& work);
 
 }  // namespace proa::bench

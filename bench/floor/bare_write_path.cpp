@@ -18,20 +18,22 @@ namespace proa::bench {
 namespace {
 
 constexpr const char* kUsage =
-    "bare_write_path [--dir DIR] [--rounds N] [--probes N] [--commands N,N,...] [--json FILE]\n"
+    "bare_write_path [OPTION VALUE]...\n"
     "\n"
     "Measures the sockets and files of a replicated write without Proa: its lower bound.\n"
     "  --dir DIR       directory for the logs, on the disk to measure (default: here)\n"
     "  --rounds N      rounds for each number of commands, 0 for none (default: 2000)\n"
     "  --probes N      repetitions of each probe, 0 for none (default: 1000)\n"
     "  --commands ...  commands per round (default: 1,16,64,256,1024)\n"
+    "  --bytes N       of a command (default: 256)\n"
+    "  --at-least MS   more rounds follow until a run has lasted so many milliseconds\n"
+    "  --log new       write to reserved space, as a new log does, and not over zeros\n"
     "  --json FILE     the same figures for programs\n";
 
 struct Options {
   std::string directory = ".";
-  std::size_t rounds = 2000;
+  Load load = {};
   std::size_t probes = 1000;
-  std::vector<std::size_t> commands = {1, 16, 64, 256, 1024};
   std::string json = {};
 };
 
@@ -62,11 +64,17 @@ Options options_of(std::span<char*> arguments) {
     if (name == "--dir") {
       options.directory = value;
     } else if (name == "--rounds") {
-      options.rounds = number_of(value);
+      options.load.rounds = number_of(value);
     } else if (name == "--probes") {
       options.probes = number_of(value);
     } else if (name == "--commands") {
-      options.commands = numbers_of(value);
+      options.load.commands = numbers_of(value);
+    } else if (name == "--bytes") {
+      options.load.command_bytes = number_of(value);
+    } else if (name == "--at-least") {
+      options.load.at_least = std::chrono::milliseconds{number_of(value)};
+    } else if (name == "--log" && value == "new") {
+      options.load.log = LogFile::Content::reserved;
     } else if (name == "--json") {
       options.json = value;
     } else {
@@ -97,8 +105,8 @@ class WorkDirectory {
 void run(const Options& options) {
   const WorkDirectory directory(options.directory);
   std::vector<RoundResult> rounds;
-  if (options.rounds > 0) {
-    rounds = measure_rounds(directory.path(), options.commands, options.rounds);
+  if (options.load.rounds > 0) {
+    rounds = measure_rounds(directory.path(), options.load);
   }
   std::vector<Probe> probes;
   if (options.probes > 0) probes = measure_probes(directory.path(), options.probes);

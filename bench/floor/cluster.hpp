@@ -30,11 +30,20 @@ struct Acknowledgement {
   Usage usage = {};
 };
 
+struct Load {
+  std::vector<std::size_t> commands = {1, 16, 64, 256, 1024};  ///< in a round; one run each
+  std::size_t command_bytes = kCommandBytes;
+  std::size_t rounds = 2000;
+  Nanoseconds at_least = {};  ///< more rounds follow until a run has lasted so long
+  LogFile::Content log = LogFile::Content::zeros;
+};
+
 /// The results for one number of commands per round.
 struct RoundResult {
   std::size_t commands = 0;
   Spread round = {};
   double commits_per_second = 0;  ///< upper bound: commands / p50
+  double reached_per_second = 0;  ///< with the slow rounds
   double leader_switches = 0;     ///< voluntary, per round
   double follower_switches = 0;   ///< mean of the two
   double leader_syncs = 0;
@@ -43,11 +52,9 @@ struct RoundResult {
   double cpu_us_per_command = 0;  ///< of the three processes
 };
 
-[[noreturn]] void run_follower(Fd leader, const std::string& path);
+[[noreturn]] void run_follower(Fd leader, const std::string& path, LogFile::Content content);
 
 /// Starts the followers, measures, stops them.
-std::vector<RoundResult> measure_rounds(const std::string& directory,
-                                        const std::vector<std::size_t>& commands_per_round,
-                                        std::size_t rounds);
+std::vector<RoundResult> measure_rounds(const std::string& directory, const Load& load);
 
 }  // namespace proa::bench

@@ -46,8 +46,8 @@ class Inbox {
 
 }  // namespace
 
-void run_follower(Fd leader, const std::string& path) {
-  LogFile log(path, LogFile::Content::zeros);
+void run_follower(Fd leader, const std::string& path, LogFile::Content content) {
+  LogFile log(path, content);
   Epoll epoll;
   epoll.add(leader.get(), EPOLLIN);
   Inbox inbox;

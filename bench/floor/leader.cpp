@@ -22,13 +22,13 @@ struct Follower {
 
 class Leader {
  public:
-  explicit Leader(const std::string& directory)
-      : log_(directory + "/leader.log", LogFile::Content::zeros) {
+  Leader(const std::string& directory, const Load& load)
+      : load_(load), log_(directory + "/leader.log", load.log) {
     for (std::size_t number = 0; number < kFollowers; ++number)
       start_follower(number, directory + "/follower" + std::to_string(number) + ".log");
   }
 
-  RoundResult measure(std::size_t commands, std::size_t rounds);
+  RoundResult measure(std::size_t commands);
   void stop();
 
  private:
@@ -43,6 +43,7 @@ class Leader {
   }
   std::array<Usage, kFollowers + 1> usages();
 
+  Load load_;
   LogFile log_;
   std::array<Follower, kFollowers> followers_;
   Epoll epoll_;
@@ -62,7 +63,7 @@ void Leader::start_follower(std::size_t number, const std::string& path) {
     {
       const Fd closed = std::move(connection.here);
     }
-    run_follower(std::move(connection.there), path);
+    run_follower(std::move(connection.there), path, load_.log);
   }
   follower.connection = std::move(connection.here);
   epoll_.add(follower.connection.get(), EPOLLIN);
@@ -118,7 +119,7 @@ void Leader::take_acknowledgements() {
 Nanoseconds Leader::run_round(std::size_t commands) {
   const Nanoseconds begun = now();
   ++round_;
-  send_to_all({.kind = Header::Kind::round}, commands * kCommandBytes);
+  send_to_all({.kind = Header::Kind::round}, commands * load_.command_bytes);
   const iovec body{message_.data() + sizeof(Header), message_.size() - sizeof(Header)};
   log_.append_and_sync(std::span{&body, 1});
   while (!a_follower_has(round_)) {
@@ -149,14 +150,16 @@ std::array<Usage, kFollowers + 1> Leader::usages() {
   return all;
 }
 
-RoundResult Leader::measure(std::size_t commands, std::size_t rounds) {
-  for (std::size_t warm_up = 0; warm_up < rounds / 10; ++warm_up)
+RoundResult Leader::measure(std::size_t commands) {
+  for (std::size_t warm_up = 0; warm_up < load_.rounds / 10; ++warm_up)
     run_round(commands);
   const auto before = usages();
   std::vector<Nanoseconds> durations;
-  durations.reserve(rounds);
-  for (std::size_t number = 0; number < rounds; ++number)
+  const Nanoseconds begun = now();
+  while (durations.size() < load_.rounds || now() < begun + load_.at_least)
     durations.push_back(run_round(commands));
+  const std::chrono::duration<double> took = now() - begun;
+  const std::size_t rounds = durations.size();
   const auto after = usages();
 
   const auto per_round = [rounds](std::int64_t value) {
@@ -164,6 +167,7 @@ RoundResult Leader::measure(std::size_t commands, std::size_t rounds) {
   };
   RoundResult result{.commands = commands, .round = spread_of(std::move(durations))};
   result.commits_per_second = static_cast<double>(commands) * 1e6 / result.round.p50_us;
+  result.reached_per_second = static_cast<double>(commands * rounds) / took.count();
   double cpu_us = 0;
   for (std::size_t process = 0; process < after.size(); ++process) {
     const Usage used = after[process] - before[process];
@@ -187,14 +191,12 @@ void Leader::stop() {
 
 }  // namespace
 
-std::vector<RoundResult> measure_rounds(const std::string& directory,
-                                        const std::vector<std::size_t>& commands_per_round,
-                                        std::size_t rounds) {
-  Leader leader(directory);
+std::vector<RoundResult> measure_rounds(const std::string& directory, const Load& load) {
+  Leader leader(directory, load);
   std::vector<RoundResult> results;
-  results.reserve(commands_per_round.size());
-  for (const std::size_t commands : commands_per_round)
-    results.push_back(leader.measure(commands, rounds));
+  results.reserve(load.commands.size());
+  for (const std::size_t commands : load.commands)
+    results.push_back(leader.measure(commands));
   leader.stop();
   return results;
 }

@@ -10,7 +10,7 @@ std::string as_table(const std::vector<RoundResult>& rounds, const std::vector<P
   std::string text;
   auto out = std::back_inserter(text);
   if (!rounds.empty()) {
-    fmt::format_to(out, "bare write path: 3 processes, {} B commands, synced\n", kCommandBytes);
+    fmt::format_to(out, "bare write path: 3 processes, synced\n");
     fmt::format_to(out, "{:>9} {:>9} {:>9} {:>13} {:>19} {:>19} {:>11} {:>12}\n", "commands",
                    "p50 us", "p99 us", "bound /s", "leader switch/sync", "follower switch/sync",
                    "leader CPU", "CPU/command");
@@ -43,10 +43,10 @@ std::string as_json(const std::vector<RoundResult>& rounds, const std::vector<Pr
                    "\"bound_per_second\": {:.0f}, \"leader_switches\": {:.3f}, "
                    "\"leader_syncs\": {:.3f}, \"follower_switches\": {:.3f}, "
                    "\"follower_syncs\": {:.3f}, \"leader_cpu_us\": {:.2f}, "
-                   "\"cpu_us_per_command\": {:.4f}}}",
+                   "\"cpu_us_per_command\": {:.4f}, \"commits_per_second\": {:.0f}}}",
                    &r == rounds.data() ? "" : ",", r.commands, r.round.p50_us, r.round.p99_us,
                    r.commits_per_second, r.leader_switches, r.leader_syncs, r.follower_switches,
-                   r.follower_syncs, r.leader_cpu_us, r.cpu_us_per_command);
+                   r.follower_syncs, r.leader_cpu_us, r.cpu_us_per_command, r.reached_per_second);
   }
   text += "], \"probes\": [";
   for (const Probe& p : probes) {

@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -49,10 +50,11 @@ Usage usage() {
 }
 
 LogFile::LogFile(const std::string& path, Content content)
-    : fd_(::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)),
-      grows_(content == Content::empty) {
+    : fd_(::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)), content_(content) {
   require(fd_.get() >= 0, "create the log file");
-  if (grows_) return;
+  if (content == Content::reserved)
+    require(::fcntl(fd_.get(), F_SETFL, O_DIRECT) == 0, "use O_DIRECT");
+  if (content != Content::zeros) return;
   const std::vector<std::byte> zeros(1U << 20U);
   for (std::size_t at = 0; at < kBytes; at += zeros.size()) {
     const ssize_t wrote = ::pwrite(fd_.get(), zeros.data(), zeros.size(), static_cast<off_t>(at));
@@ -61,17 +63,39 @@ LogFile::LogFile(const std::string& path, Content content)
   require(::fsync(fd_.get()) == 0, "sync the zeros");
 }
 
+/// Reserves space and copies the pieces to huge pages.
+iovec LogFile::prepare_direct_write(std::span<const iovec> pieces, std::size_t bytes) {
+  static auto* const kBuffer = static_cast<std::byte*>(std::aligned_alloc(2U << 20U, kBytes));
+  require(kBuffer != nullptr && bytes <= kBytes, "hold a write in memory");
+  if (reserved_ == 0) ::madvise(kBuffer, kBytes, MADV_HUGEPAGE);  // without it only slower
+  if (end_ + bytes > reserved_) {
+    reserved_ += kBytes;
+    require(::fallocate(fd_.get(), 0, 0, static_cast<off_t>(reserved_)) == 0, "reserve space");
+  }
+  std::byte* at = kBuffer;
+  for (const iovec& piece : pieces)
+    at = std::copy_n(static_cast<const std::byte*>(piece.iov_base), piece.iov_len, at);
+  return {kBuffer, bytes};
+}
+
 void LogFile::append_and_sync(std::span<const iovec> pieces) {
   std::size_t bytes = 0;
   for (const iovec& piece : pieces)
     bytes += piece.iov_len;
-  if (end_ + bytes > kBytes && !grows_) end_ = 0;
+  const std::size_t blocks = (bytes + kBlock - 1) / kBlock * kBlock;
+  if (end_ + bytes > kBytes && content_ == Content::zeros) end_ = 0;
+  iovec aligned = {};
+  if (content_ == Content::reserved) {
+    aligned = prepare_direct_write(pieces, blocks);
+    pieces = {&aligned, 1};
+    bytes = blocks;
+  }
   const ssize_t wrote = ::pwritev(fd_.get(), pieces.data(), static_cast<int>(pieces.size()),
                                   static_cast<off_t>(end_));
   require(wrote == static_cast<ssize_t>(bytes), "write");
   require(::fdatasync(fd_.get()) == 0, "sync");
   ++syncs_;
-  end_ += grows_ ? bytes : (bytes + kBlock - 1) / kBlock * kBlock;
+  end_ += content_ == Content::empty ? bytes : blocks;
 }
 
 Connection loopback_connection() {

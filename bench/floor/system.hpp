@@ -54,14 +54,21 @@ class LogFile {
   static constexpr std::size_t kBlock = 4096;
   static constexpr std::size_t kBytes = 64U << 20U;
 
-  enum class Content { zeros, empty };
+  enum class Content {
+    zeros,
+    empty,
+    reserved,  ///< never written before, like a new log: it grows by kBytes and has no page cache
+  };
   LogFile(const std::string& path, Content content);
   void append_and_sync(std::span<const iovec> pieces);  ///< pwritev, then fdatasync
   std::int64_t syncs() const { return syncs_; }
 
  private:
+  iovec prepare_direct_write(std::span<const iovec> pieces, std::size_t bytes);
+
   Fd fd_;
-  bool grows_ = false;
+  Content content_;
+  std::size_t reserved_ = 0;
   std::size_t end_ = 0;
   std::int64_t syncs_ = 0;
 };
