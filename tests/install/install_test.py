@@ -35,6 +35,8 @@ def run(*command: str | pathlib.Path, **more: str) -> str:
 
 
 class Case(unittest.TestCase):
+    cmake: tuple[str | pathlib.Path, ...] = ("cmake",)
+
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
@@ -42,7 +44,7 @@ class Case(unittest.TestCase):
 
     def configure(self, way: str, *settings: str) -> pathlib.Path:
         build = self.folder / way
-        run("cmake", "-S", ROOT / "tests/install/consumer", "-B", build, "-G", "Ninja",
+        run(*self.cmake, "-S", ROOT / "tests/install/consumer", "-B", build, "-G", "Ninja",
             f"-DPROA_FROM={way}", f"-DPROA_SOURCE={ROOT}", *settings)
         return build
 
@@ -70,6 +72,18 @@ class Installed(Case):
     def test_find_package_gives_the_library_and_the_simulator(self) -> None:
         build = self.configure("installed", f"-DCMAKE_PREFIX_PATH={self.prefix}")
         run("cmake", "--build", build, "--target", "counter", "waiting_room")
+        self.check_counter(build / "counter")
+
+    def test_the_debian_package_serves_the_newest_compiler(self) -> None:
+        if not shutil.which("dpkg-deb"):
+            self.skipTest("this system has no Debian packages")
+        run("cpack", "--config", BUILD / "CPackConfig.cmake", "-B", self.folder,
+            "-D", "CPACK_COMPONENTS_ALL=development")
+        run("dpkg-deb", "--extract", next(self.folder.glob("libproa-dev_*.deb")), self.folder / "root")
+        build = self.configure("installed", f"-DCMAKE_PREFIX_PATH={self.folder}/root/usr",
+                               f"-DCMAKE_CXX_COMPILER={shutil.which('clang++-19') or 'g++'}",
+                               "-DCMAKE_CXX_STANDARD=23")
+        run("cmake", "--build", build, "--target", "counter")
         self.check_counter(build / "counter")
 
     def test_pkg_config_is_enough_for_each_compiler(self) -> None:
@@ -114,6 +128,12 @@ class Embedded(Case):
                 for other in ("proa/testing/", "_test", "/server/", "/kv/", "/cli/"):
                     self.assertNotIn(other, files)
 
+    def test_only_a_debug_build_checks_snapshots(self) -> None:
+        for kind in ("Debug", "Release"):
+            build = self.configure("subdirectory", f"-DCMAKE_BUILD_TYPE={kind}")
+            commands = run("ninja", "-C", build, "-t", "commands")
+            self.assertEqual("PROA_CHECK_SNAPSHOTS" in commands, kind == "Debug")
+
     def test_the_simulator_is_compiled_for_a_program_that_links_it(self) -> None:
         self.assertIn("proa/testing/", self.compiled("subdirectory", "waiting_room"))
 
@@ -132,12 +152,16 @@ class EmbeddedBuilds(Case):
         return build
 
     def test_gcc(self) -> None:
-        self.build("subdirectory", "-DCMAKE_CXX_COMPILER=g++", "-DCMAKE_CXX_STANDARD=20")
+        """With the oldest CMake."""
+        self.cmake = (ROOT / "tools/python_tool", "-r", ROOT / "tools/requirements-cmake.txt", "cmake")
+        self.assertIn('"dev"', run(*self.cmake, "-S", ROOT, "--list-presets"))
+        self.build("subdirectory", "-DCMAKE_CXX_COMPILER=g++", "-DCMAKE_CXX_STANDARD=20",
+                   "-DCMAKE_CXX_FLAGS=-DBOOST_ASIO_NO_DEPRECATED", "-DPROA_PRECOMPILE=ON")
 
     def test_libcxx(self) -> None:
         """Without TLS."""
         self.build("fetched", "-DCMAKE_CXX_COMPILER=clang++-19", "-DCMAKE_CXX_FLAGS=-stdlib=libc++",
-                   "-DCMAKE_CXX_STANDARD=23", "-DPROA_TLS=OFF")
+                   "-DCMAKE_CXX_STANDARD=23", "-DPROA_TLS=OFF", "-DPROA_PRECOMPILE=ON")
 
     def test_musl(self) -> None:
         """Static, with the libraries of musl_libraries, and the program too."""
