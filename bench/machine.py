@@ -1,4 +1,4 @@
-"""Which share of its own bound the bare write path reaches when it writes what a log must write."""
+"""Which share of its own bound the bare write path reaches when it writes whole log entries."""
 
 from __future__ import annotations
 

@@ -6,5 +6,5 @@ proa_executable(cluster_load
   LINK    CLI11::CLI11 Boost::json)
 
 add_test(NAME bench.KeepsAcknowledgedWrites
-         COMMAND cluster_load --data ${CMAKE_CURRENT_BINARY_DIR} --clients 16 --seconds 0.3 --warm-up 0)
+         COMMAND cluster_load --data ${CMAKE_CURRENT_BINARY_DIR} --clients 16 --seconds 2 --warm-up 0)
 set_tests_properties(bench.KeepsAcknowledgedWrites PROPERTIES TIMEOUT 120)

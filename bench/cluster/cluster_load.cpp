@@ -161,6 +161,7 @@ Result<void> run_leader(const Arguments& arguments) {
                  .command_bytes = arguments.command_bytes,
                  .warm_up = nanoseconds(arguments.warm_up),
                  .measured = nanoseconds(arguments.seconds)});
+    if (result["commits"] == 0) return fail(Errc::deadline, "no write was acknowledged in a run");
     result["proposers"] = arguments.proposers;
     std::printf("%s\n", json::serialize(result).c_str());
     std::fflush(stdout);

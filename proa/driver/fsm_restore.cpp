@@ -7,7 +7,7 @@
 namespace proa::driver {
 namespace {
 
-/// Holds a state in memory. Of one that comes in several writes it holds at most `bytes_max`.
+/// Holds a state in memory. Keeps at most `bytes_max`, except in the first write.
 class KeptState final : public SnapshotSink, public ByteSource {
  public:
   explicit KeptState(std::size_t bytes_max) : bytes_max_(bytes_max) {}
@@ -101,6 +101,8 @@ Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std
     snapshot.error().outcome = Outcome::not_executed;
     return fail(std::move(snapshot).error());
   }
+  if (on_progress)
+    on_progress({.kind = LongWork::Kind::restore_snapshot, .total = snapshot->meta.size});
   Result<StateBefore> before = state_of(fsm);
   Result<void> restored = restore(fsm, *snapshot, std::move(on_progress));
   if (restored) return {};

@@ -34,7 +34,7 @@ struct RefusingFsm final : Fsm {
   std::string text;
 };
 
-TEST(ARefusedSnapshot, LeavesTheStateWhateverAViewRefersTo) {
+TEST(ARefusedSnapshot, LeavesTheStateAlsoIfAViewThatWritesOnceRefersToIt) {
   MemorySnapshotStore snapshots;
   const auto sink = snapshots.create({.last = {.term = {1}, .index = {9}}});
   ASSERT_TRUE(sink && (*sink)->write(view_of("bad")) && (*sink)->close());

@@ -31,7 +31,7 @@ struct ReloadableConfig {
   friend bool operator==(const ReloadableConfig&, const ReloadableConfig&) = default;
 };
 
-bool checks_snapshots_by_default();  ///< true in a debug build of the library
+bool checks_snapshots_by_default();  ///< in a debug build without PROA_TESTS
 
 /// Settings of one node. The first part is that of hashicorp/raft, with its bounds and, except for
 /// append_entries_max (64 there), its defaults.
@@ -64,7 +64,7 @@ struct Config : ReloadableConfig {
   std::size_t inbox_bytes_max = std::size_t{256} << 20;
   /// Beyond it: Errc::command_too_large, also if inbox_bytes_max or the transport allows less.
   std::size_t command_bytes_max = std::size_t{64} << 20;
-  std::size_t tail_cache_bytes_max = std::size_t{16} << 20;  ///< newest durable entries, in memory
+  std::size_t tail_cache_bytes_max = std::size_t{16} << 20;  ///< durable entries still needed
   std::size_t apply_entries_max = 1024;                      ///< entries per call of Fsm::apply
 
   std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();

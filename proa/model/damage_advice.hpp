@@ -6,7 +6,8 @@ namespace proa {
 /// copy, so no advice deletes it.
 inline constexpr const char* kDamageAdvice =
     "; keep this data directory aside. If the other servers have a majority, remove this server "
-    "from the cluster and add it as a new one with an empty data directory. Never go back to an "
-    "older copy: it lacks acknowledged writes";
+    "from the cluster and add it as a new one with an empty data directory. Otherwise recover the "
+    "cluster from another server, or restore a backup into a new cluster. Never start on an older "
+    "copy of this directory: it lacks acknowledged writes";
 
 }  // namespace proa

@@ -34,7 +34,7 @@ class CheckedSnapshot final : public Fsm::Snapshot {
                   std::shared_ptr<Logger> logger)
       : inner_(std::move(inner)), checksum_(checksum), logger_(std::move(logger)) {}
 
-  /// Other bytes do not fail the snapshot: a right one may hold the time of day, for example.
+  /// Other bytes do not fail the snapshot: a correct one may hold the time of day, for example.
   Result<void> write_to(SnapshotSink& sink) override {
     SummingSink summing{&sink};
     PROA_TRY(inner_->write_to(summing));

@@ -92,6 +92,18 @@ TEST(ACheckedSnapshot, IsReportedIfItsStateChangesBeforeItIsWritten) {
   }
 }
 
+struct CheckedSnapshots : MemoryServers {};
+
+TEST_F(CheckedSnapshots, AreTakenTwiceAndStoredOnce) {
+  nodes["a"].config.check_snapshots = true;
+  found("a");
+  write("x");
+  const auto taken = await(nodes["a"].raft->snapshot());
+  ASSERT_TRUE(taken);
+  EXPECT_EQ(taken->size, 1U);
+  EXPECT_EQ(nodes["a"].fsm->views, 2);
+}
+
 struct ThrowingStateMachine : MemoryServers {};
 
 TEST_F(ThrowingStateMachine, EndsTheProcessAndLeavesTheReasonInTheLog) {

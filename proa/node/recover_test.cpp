@@ -47,7 +47,7 @@ TEST_F(Recovery, PutsSnapshotAndLogIntoANewSnapshotWithTheNewConfiguration) {
   EXPECT_EQ(newest.last, (LogPosition{{2}, {5}}));
   EXPECT_EQ(newest.configuration, (ConfigurationAt{alone(), {1}}));
   TextFsm again;
-  ASSERT_TRUE(restore_newest(again, snapshots));
+  ASSERT_TRUE(restore_newest(again, snapshots, *Config{}.logger));
   EXPECT_EQ(again.text, "sc4c5");
   EXPECT_TRUE(logs.open()->log.entries.empty());
   EXPECT_EQ(logs.open()->log.entries.first, LogIndex{6});
@@ -90,7 +90,7 @@ TEST_F(Recovery, IsRefusedWhereThereIsNothing) {
 TEST_F(Recovery, FallsBackToAnOlderSnapshotIfTheNewestCannotBeRead) {
   store({{1}, {3}}, "old");
   store({{1}, {5}}, "corrupt");
-  const auto restored = restore_newest(fsm, snapshots);
+  const auto restored = restore_newest(fsm, snapshots, *Config{}.logger);
   ASSERT_TRUE(restored);
   EXPECT_EQ((*restored)->last.index, LogIndex{3});
   EXPECT_EQ(fsm.text, "old");
@@ -125,15 +125,15 @@ TEST_F(Recovery, FailsIfTheNewestSnapshotCannotBeReadNow) {
   store({{1}, {3}}, "old");
   store({{1}, {5}}, "new");
   UnreadableSnapshots unreadable(snapshots);
-  EXPECT_EQ(restore_newest(fsm, unreadable).error().code, Errc::io_error);
+  EXPECT_EQ(restore_newest(fsm, unreadable, *Config{}.logger).error().code, Errc::io_error);
   unreadable.opens = true;
-  EXPECT_EQ(restore_newest(fsm, unreadable).error().code, Errc::io_error);
+  EXPECT_EQ(restore_newest(fsm, unreadable, *Config{}.logger).error().code, Errc::io_error);
   EXPECT_EQ(fsm.text, "");
 }
 
 TEST_F(Recovery, FailsIfThereAreSnapshotsAndNoneCanBeRead) {
   store({{1}, {5}}, "corrupt");
-  EXPECT_EQ(restore_newest(fsm, snapshots).error().code, Errc::corrupt);
+  EXPECT_EQ(restore_newest(fsm, snapshots, *Config{}.logger).error().code, Errc::corrupt);
 }
 
 }  // namespace

@@ -35,8 +35,8 @@ class Responses {
 };
 
 /// The application's state machine. The result of apply must depend only on the state and the
-/// commands, or the servers' states differ. Threads: the fsm lane, one call at a time; only
-/// Snapshot::write_to runs on the snapshot lane.
+/// commands. Threads: the fsm lane, one call at a time. Snapshot::write_to runs on the snapshot
+/// lane, but on the fsm lane around a restore and for Config::check_snapshots.
 class Fsm {
  public:
   class Snapshot {
@@ -44,10 +44,10 @@ class Fsm {
     virtual ~Snapshot() = default;
     /// Writes the state of the moment when Fsm::snapshot() was called. apply waits until the first
     /// call of sink.write has returned. So with a single call this may copy and write the current
-    /// state; with more calls, apply must not change what this object refers to.
+    /// state; with more calls, neither apply nor restore may change what this object refers to.
     virtual Result<void> write_to(SnapshotSink& sink) = 0;
-    /// True if apply changes nothing that this object refers to. Then apply does not wait for
-    /// write_to. Threads: the loop, before write_to.
+    /// True if neither apply nor restore changes what this object refers to. Then apply does not
+    /// wait for write_to. Threads: the loop or the fsm lane, before write_to.
     virtual bool is_copy() const { return false; }
   };
 

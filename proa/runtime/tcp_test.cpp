@@ -136,6 +136,7 @@ TEST_F(Tcp, ReportsAPortInUseWithAHint) {
                     HasSubstr("Address already in use"), HasSubstr("choose another port")));
 }
 
+#ifndef __SANITIZE_ADDRESS__  // the sanitizers of that build open files themselves
 TEST(TcpWithoutFiles, ReportsTheLimit) {
   const auto runtime = make_runtime();
   ASSERT_TRUE(runtime);
@@ -148,6 +149,7 @@ TEST(TcpWithoutFiles, ReportsTheLimit) {
   ASSERT_FALSE(layer);
   EXPECT_THAT(layer.error().detail, ::testing::HasSubstr("ulimit -n"));
 }
+#endif
 
 TEST_F(Tcp, AnAddressOfAnotherMachineCannotBeBound) {
   const auto layer = tcp_stream_layer(runtime_, {.bind = "192.0.2.1:0"});

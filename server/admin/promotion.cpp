@@ -71,9 +71,8 @@ void Promotion::request_change(const ServerAddress& first) {
                  const auto self = weak.lock();
                  if (self == nullptr || !self->done_) return;
                  if (!answer && self->reported_.insert(answer.error().code).second) {
-                   self->logger_->log(LogLevel::info,
-                                      "the cluster has not changed how it lists this server yet: " +
-                                          answer.error().detail);
+                   self->logger_->log(LogLevel::info, "this server asks again to be listed: " +
+                                                          answer.error().detail);
                  }
                  self->check_later();  // sees in the configuration whether the change was made
                });

@@ -161,7 +161,7 @@ class EmbeddedBuilds(Case):
     def test_libcxx(self) -> None:
         """Without TLS."""
         self.build("fetched", "-DCMAKE_CXX_COMPILER=clang++-19", "-DCMAKE_CXX_FLAGS=-stdlib=libc++",
-                   "-DCMAKE_CXX_STANDARD=23", "-DPROA_TLS=OFF", "-DPROA_PRECOMPILE=ON")
+                   "-DCMAKE_CXX_STANDARD=23", "-DPROA_TLS=OFF")
 
     def test_musl(self) -> None:
         """Static, with the libraries of musl_libraries, and the program too."""

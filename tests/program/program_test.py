@@ -798,7 +798,7 @@ class Administration(ProgramTest):
         other.start_all()
         FailingDisk.write_until_acknowledged(other.client("n1"), "k", "x")
         cluster.members[1] = cluster.members[1]._replace(peers=free_ports(1)[0])
-        line = cluster.start("n2").wait_line("has not changed how it lists this server")
+        line = cluster.start("n2").wait_line("asks again to be listed")
         self.assertIn("a server of another cluster answers", line)
         self.assertEqual(len(self.members(other)), 1)
 

@@ -25,7 +25,10 @@ struct NotingFsm final : Fsm {
   void apply(std::span<const Committed> batch, Responses& responses) override {
     state.apply(batch, responses);
   }
-  Result<std::unique_ptr<Snapshot>> snapshot() override { return state.snapshot(); }
+  Result<std::unique_ptr<Snapshot>> snapshot() override {
+    ++views;
+    return state.snapshot();
+  }
   Result<void> restore(ByteSource& source) override { return state.restore(source); }
   Result<void> restore(ByteSource& source, LogIndex last) override {
     restored = last;
@@ -37,6 +40,7 @@ struct NotingFsm final : Fsm {
   const std::string& text() const { return state.text; }
 
   TextFsm state;
+  int views = 0;
   LogIndex restored = {};
   Configuration configuration = {};
 };
