@@ -5,9 +5,9 @@ namespace proa {
 /// Ends the detail of an error about a server's damaged or missing data. That data may be the last
 /// copy, so no advice deletes it.
 inline constexpr const char* kDamageAdvice =
-    "; keep this data directory aside. If the other servers have a majority, remove this server "
-    "from the cluster and add it as a new one with an empty data directory. Otherwise recover the "
-    "cluster from another server, or restore a backup into a new cluster. Never start on an older "
-    "copy of this directory: it lacks acknowledged writes";
+    "; replace this server, and keep this data directory aside. If the others have a majority, "
+    "remove this server from the cluster and add it as a new one with an empty data directory. "
+    "Otherwise recover the cluster from another server, or restore a backup into a new cluster. "
+    "Never start on an older copy of this directory: it lacks acknowledged writes";
 
 }  // namespace proa

@@ -243,10 +243,10 @@ Result<std::unique_ptr<FileLock>> PosixFileSystem::lock(const std::string& path)
     return locked(path, fd);
   }
   const std::string holder = std::to_string(::getpid()) + "\n" + own_place() + "\n";
-  if (::ftruncate(fd.get(), 0) != 0 ||
-      ::pwrite(fd.get(), holder.data(), holder.size(), 0) != static_cast<ssize_t>(holder.size())) {
-    return file_failure("write", path, errno);
-  }
+  const bool failed =
+      ::ftruncate(fd.get(), 0) != 0 || ::pwrite(fd.get(), holder.data(), holder.size(), 0) < 0;
+  // Only a message needs the holder, and a server must start on a full disk.
+  if (failed && errno != ENOSPC && errno != EDQUOT) return file_failure("write", path, errno);
   return std::make_unique<PosixFileLock>(std::move(fd));
 }
 

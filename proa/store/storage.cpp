@@ -80,6 +80,7 @@ Result<void> mark(FileSystem& files, const std::string& directory) {
   const std::string path = store::join(directory, kMarkerName);
   PROA_TRY(const bool marked, files.exists(path));
   if (marked) return files.sync_directory(directory);
+  files.overwrite_in_place(directory);  // so that a full disk still takes terms and votes
   const std::string unfinished = store::join(directory, kUnfinishedMarkerName);
   PROA_TRY(const auto file, files.open(unfinished, OpenMode::create));
   PROA_TRY(file->truncate(0));

@@ -479,6 +479,20 @@ class UnusualDisk(ProgramTest):
             self.assertIn("C", shown.stdout.split()[0], path)  # no copy on write
         cluster.kill("n1")
 
+    def test_a_full_btrfs_refuses_writes_and_answers_reads(self):
+        disk = self.disk(300 << 20, btrfs_image=self.directory / "image")
+        one = Cluster(PROGRAM, disk.path, size=1)
+        self.addCleanup(one.close)
+        one.start("n1").wait_line("now Leader")
+        disk.fill()
+        last = FullDisk.write_until_refused(one.client("n1"))[-1]
+        self.assertEqual(one.client("n1")("STRLEN", last), 8000)
+        self.assertEqual(one.stop("n1"), OK)
+        one.start("n1").wait_line("now Leader")
+        self.assertEqual(one.client("n1")("STRLEN", last), 8000)
+        disk.empty()
+        self.assertEqual(FailingDisk.write_until_acknowledged(one.client("n1"), "k", "v"), "OK")
+
     def test_the_directory_above_the_data_cannot_be_synced(self):
         disk = self.disk(160 << 20, at="/proc/sys/fs/binfmt_misc")
         cluster = self.cluster(size=1)
@@ -548,6 +562,18 @@ class Bootstrap(ProgramTest):
 
 
 class Backup(ProgramTest):
+    def test_a_terminal_shows_the_progress(self):
+        cluster = self.cluster(size=1)
+        cluster.start_all()
+        FailingDisk.write_until_acknowledged(cluster.client("n1"), "k", "v")
+        for words in (["backup"], ["restore", "--yes"]):
+            screen, terminal = pty.openpty()
+            self.addCleanup(os.close, screen)
+            subprocess.run([PROGRAM, *words, self.directory / "backup", "--endpoint", cluster.endpoints],
+                           stdout=subprocess.DEVNULL, stderr=terminal, timeout=WAIT, check=True)
+            os.close(terminal)
+            self.assertIn(b"100 % of", os.read(screen, 4096))
+
     def test_a_backup_of_a_live_cluster_becomes_the_data_of_a_new_one(self):
         first = self.cluster()
         first.start_all()
