@@ -155,8 +155,10 @@ class EmbeddedBuilds(Case):
         """With the oldest CMake."""
         self.cmake = (ROOT / "tools/python_tool", "-r", ROOT / "tools/requirements-cmake.txt", "cmake")
         self.assertIn('"dev"', run(*self.cmake, "-S", ROOT, "--list-presets"))
-        self.build("subdirectory", "-DCMAKE_CXX_COMPILER=g++", "-DCMAKE_CXX_STANDARD=20",
-                   "-DCMAKE_CXX_FLAGS=-DBOOST_ASIO_NO_DEPRECATED", "-DPROA_PRECOMPILE=ON")
+        for way in ("subdirectory", "fetched"):  # in one folder, so that Proa is compiled once
+            self.build("subdirectory", f"-DPROA_FROM={way}", "-DCMAKE_CXX_COMPILER=g++",
+                       "-DCMAKE_CXX_STANDARD=20", "-DCMAKE_CXX_FLAGS=-DBOOST_ASIO_NO_DEPRECATED",
+                       "-DPROA_PRECOMPILE=ON")
 
     def test_libcxx(self) -> None:
         """Without TLS."""
