@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import pathlib
 import signal
 import statistics
@@ -29,6 +30,17 @@ def wait_write(client: Client) -> None:
                 raise RuntimeError(f"no write was accepted in {WAIT} s: {error}") from error
 
 
+def wait_equal_logs(cluster: Cluster) -> None:
+    """A server that has just restarted lacks entries, so it could not win the next election."""
+    deadline = time.monotonic() + WAIT
+    while True:
+        servers = json.loads(cluster.run("status", "--json").stdout)["servers"]
+        if len({server.get("last_index") for server in servers}) == 1:
+            return
+        if time.monotonic() > deadline:
+            raise RuntimeError(f"the logs still differ after {WAIT} s: {servers}")
+
+
 def measure(program: pathlib.Path, folder: pathlib.Path, rounds: int) -> list[float]:
     """Seconds of each failover."""
     cluster = Cluster(program, folder)
@@ -39,6 +51,7 @@ def measure(program: pathlib.Path, folder: pathlib.Path, rounds: int) -> list[fl
             leader = cluster.wait_leader()
             client = cluster.client(next(name for name in cluster.running if name != leader))
             wait_write(client)
+            wait_equal_logs(cluster)
             killed = time.monotonic()
             cluster.running[leader].signal(signal.SIGKILL)
             wait_write(client)
