@@ -91,7 +91,8 @@ Result<server::ServerStatus> AdminClient::any_status() {
     if (status || status.error().code == Errc::invalid_config) return status;
     const auto took = (runtime_->now() - began) / 1ms;
     const std::string why = status.error().detail.substr(0, status.error().detail.find("; "));
-    tried += "\n  tried: " + endpoint + " (" + std::to_string(took) + " ms): " + why;
+    tried += "\n  tried: " + endpoint + " (" + std::to_string(took) + " ms): ";
+    tried += why;
   }
   return refused(Errc::peer_unreachable,
                  "no server answers" + tried +

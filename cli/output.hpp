@@ -15,7 +15,7 @@ namespace proa::cli {
 Exit report(const Error& error);
 Exit report(const Error& error, Exit exit);
 /// The same without an Error.
-Exit report(Exit exit, std::string_view sentence, std::string_view hint = {});
+Exit report(Exit exit, std::string_view sentence, std::string_view advice = {});
 void hint(std::string_view text);
 /// Whether the user types yes. False, too, without a terminal or another input.
 bool asks_for_yes();

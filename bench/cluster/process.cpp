@@ -1,12 +1,12 @@
 #include "bench/cluster/process.hpp"
 
 #include <arpa/inet.h>
-#include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>

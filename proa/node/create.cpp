@@ -102,6 +102,23 @@ Result<std::shared_ptr<CallPort>> calls_of(const RaftParts& parts) {
 
 }  // namespace
 
+void Raft::Inner::serve(const std::shared_ptr<CallPort>& calls) {
+  calls->belong_to([weak = std::weak_ptr{driver}] {
+    const auto running = weak.lock();
+    return running != nullptr ? running->cluster() : ClusterId{};
+  });
+  if (config.forward_to_leader) serve_followers(*calls, driver, config.responses);
+  if (config.published.empty()) return;
+  serve_published(*calls, config.published);
+  leader_text = std::make_shared<LeaderText>(LeaderText::Parts{.runtime = runtime,
+                                                               .port = calls,
+                                                               .self = config.local_id,
+                                                               .own = config.published,
+                                                               .publisher = publisher,
+                                                               .driver = driver});
+  leader_text->start();
+}
+
 Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<driver::Probe> probe) {
   PROA_TRY(validate(parts.config));
   PROA_TRY(check_parts(parts));
@@ -144,25 +161,7 @@ Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<drive
                             .applied = applied,
                             .leader_link = std::move(leader)},
         inner->publisher);
-    if (calls != nullptr) {
-      calls->belong_to([weak = std::weak_ptr{inner->driver}] {
-        const auto driver = weak.lock();
-        return driver != nullptr ? driver->cluster() : ClusterId{};
-      });
-    }
-    if (inner->config.forward_to_leader)
-      serve_followers(*calls, inner->driver, inner->config.responses);
-    if (!inner->config.published.empty()) {
-      serve_published(*calls, inner->config.published);
-      inner->leader_text =
-          std::make_shared<LeaderText>(LeaderText::Parts{.runtime = inner->runtime,
-                                                         .port = calls,
-                                                         .self = inner->config.local_id,
-                                                         .own = inner->config.published,
-                                                         .publisher = inner->publisher,
-                                                         .driver = inner->driver});
-      inner->leader_text->start();
-    }
+    if (calls != nullptr) inner->serve(calls);
     started = inner->driver->start();
   };
   inner->runtime->run_on_loop(start);

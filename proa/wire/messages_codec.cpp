@@ -9,7 +9,7 @@ namespace {
 
 Text text_of_bytes(const SharedBytes& bytes) { return std::string{text_of(bytes)}; }
 
-const Text& given(const Text& text, const Text& deprecated) {
+Text given(const Text& text, const Text& deprecated) {
   return text && !text->empty() ? text : deprecated;
 }
 

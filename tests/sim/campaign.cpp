@@ -14,7 +14,7 @@ class Campaign {
         plan_(options.plan ? *options.plan : draw_plan(options.seed, options.deck)),
         oracle_([this](std::string what) { cluster().invariants().violated(std::move(what)); }),
         requests_(oracle_, plan_.command_bytes_max),
-        run_(with_fsm(plan_), requests_, oracle_,
+        run_(with_fsm(static_cast<const testing::World&>(plan_)), requests_, oracle_,
              {.name = "campaign",
               .extra_stream = "restorer",
               .stop_after = options.stop_after,

@@ -40,6 +40,9 @@ struct Raft::Inner {
     }
     return future;
   }
+  /// Answers the calls of other servers that `config` asks for. On the loop, once there is a
+  /// driver.
+  void serve(const std::shared_ptr<CallPort>& calls);
 };
 
 }  // namespace proa
