@@ -126,7 +126,7 @@ bool Wal::is_full() const {
   return was_full && !has_space_for_segment();
 }
 
-/// As many as the log needed between its last two removals, while the disk has space for many more.
+/// Enough until the next removal, while the disk has space for many more.
 std::size_t Wal::spares_max() const {
   using Spares = store::SpareSegments;
   const auto [wanted, segment] = shared_->work.with(

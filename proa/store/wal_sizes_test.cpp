@@ -98,7 +98,28 @@ TEST_F(WalSizes, AreKeptInTheNumberThatWasNeededLately) {
   ASSERT_TRUE(log_->truncate_prefix(LogIndex{6 * kBatches}));
   prepare_all();
   EXPECT_EQ(log_->counters().rolls_into_recycled, 1U);
-  EXPECT_EQ(spares().size(), 2U);
+  EXPECT_EQ(spares().size(), 4U);
+}
+
+// Given removals at equal distances, which are no multiple of a segment, then the log deletes no
+// segment that it would have to create again.
+TEST_F(WalSizes, AreNotDeletedUnderAnEvenLoad) {
+  segment_bytes_ = WalOptions::kSegmentBytesMin;
+  for (const std::uint64_t distance : {10U, 17U, 25U, 38U, 41U}) {
+    for (const std::uint64_t trailing : {1U, 7U}) {
+      disk_ = std::make_shared<SimDisk>(testing::SimDiskOptions{}, distance);
+      start();
+      for (std::uint64_t index = 1; index <= 14 * distance; ++index) {
+        write(index, index);
+        if (index % distance == 0) {
+          ASSERT_TRUE(log_->truncate_prefix(LogIndex{index - trailing}));
+        }
+        prepare_all();
+      }
+      EXPECT_EQ(log_->counters().removed, 0U) << distance << " entries, trailing " << trailing;
+      stop();
+    }
+  }
 }
 
 TEST_F(WalSizes, AreFreedWhenTheDiskFills) {

@@ -11,6 +11,9 @@ namespace proa::store {
 namespace {
 
 constexpr std::uint64_t kSegmentsPerDisk = 64;
+/// One spare is ready while the newest segment fills. Under an even load the number of segments
+/// between two removals differs by one, and so does the number that a removal leaves.
+constexpr std::size_t kSparesBeyondNeed = 3;
 
 /// The bytes of a write. Adjacent bytes are joined: those of one EntryBlock usually are adjacent.
 class Pieces {
@@ -303,7 +306,7 @@ void WalWriter::release_unneeded() {
   });
   if (dropped.empty()) return;
   shared_.work.with([&](WalShared::Work& work) {
-    work.spares_wanted = std::exchange(work.begun, 0);
+    work.spares_wanted = std::exchange(work.begun, 0) + kSparesBeyondNeed;
     for (const auto& segment : dropped) {
       work.unneeded.push_back(segment);
       std::erase_if(work.full, [&](const FullSegment& full) { return full.segment == segment; });

@@ -27,7 +27,7 @@ struct WalShared {
     std::deque<FullSegment> full = {};   ///< waiting for their footer
     std::deque<std::shared_ptr<const Segment>> unneeded =
         {};                         ///< waiting for recycling, oldest first
-    std::size_t spares_wanted = 0;  ///< segments begun between the last two removals
+    std::size_t spares_wanted = 0;  ///< enough until the next removal
     std::size_t begun = 0;          ///< segments since the last removal
     WalCounters counters = {};
   };
