@@ -122,7 +122,7 @@ void ThreadRuntime::turn() {
   if (wait) {
     arm_timer();
     sockets().wait();
-    turn_.posts().awake();  // or a socket's callback that posts would wake the loop again
+    turn_.posts().awake();
   }
   turns_->begin();
   if (wait) handlers = sockets().handle();

@@ -21,6 +21,7 @@
 #include "proa/port/future.hpp"
 #include "proa/runtime/asio.hpp"
 #include "proa/runtime/detail/asio_context.hpp"
+#include "proa/runtime/detail/loop_runtime.hpp"
 #include "proa/runtime/detail/unique_fd.hpp"
 #include "proa/runtime/tcp.hpp"
 
@@ -186,6 +187,22 @@ TEST_P(AsioLoop, RunsTimersAfterTheInputOfTheSockets) {
     });
   });
   EXPECT_THAT(ran_, testing::SizeIs(50));
+}
+
+TEST_P(AsioLoop, NeedsNoWakeForAPostFromTheCallbackOfASocket) {
+  Heartbeat heartbeat;
+  bool needs_wake = true;
+  on_loop_until_done([&, this] {
+    heartbeat.when_read(runtime_->context().sockets, [&, this] {
+      std::vector<Fn<void()>> tasks;
+      tasks.emplace_back([&, this] {
+        heartbeat.close();
+        done_.set_value();
+      });
+      needs_wake = static_cast<detail::LoopRuntime&>(*runtime_).queue_on_loop(tasks);
+    });
+  });
+  EXPECT_FALSE(needs_wake);
 }
 
 // A loop that never runs out of input still runs its timers.

@@ -92,6 +92,7 @@ class EmbeddedRuntime final : public LoopRuntime {
 
   void turn() {
     scheduled_ = false;
+    turn_.posts().awake();
     turns_->begin();
     const Instant before = now();
     const std::size_t handlers = sockets().check();

@@ -15,7 +15,6 @@ constexpr std::size_t kTurnsTimersWait = 8;
 void Turn::run(const Sockets& sockets) {
   const std::size_t room = kHandlersMax - std::min(sockets.handlers, kHandlersMax);
   const std::size_t posts_max = std::max(kPostsMin, room);
-  posts_.awake();
   const bool drained = posts_.run(posts_max) < posts_max;
   run_timers(drained ? sockets.drained_at : std::nullopt);
   std::swap(running_, next_);

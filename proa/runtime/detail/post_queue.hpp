@@ -55,7 +55,8 @@ class PostQueue {
     asleep_ = incoming_.empty();
     return asleep_;
   }
-  /// A push at the same time may still ask for a wake, which then does nothing.
+  /// The loop calls this before any callback, which may post. A push at the same time may still ask
+  /// for a wake, which then does nothing.
   void awake() { asleep_ = false; }
 
  private:
