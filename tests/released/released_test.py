@@ -157,10 +157,10 @@ class StoredData(unittest.TestCase):
 
     def test_what_a_program_with_the_library_stored_opens_whole(self):
         directory = directory_for(self)
-        for name in ("counters.tar.xz", "counter-108ce29.tar.xz"):
+        for name in ("counters.tar.xz", "counter-108ce29.tar.xz", "counter-d2d5f81.tar.xz"):
             with tarfile.open(HERE / "library" / name) as archive:
                 archive.extractall(directory)
-        for commit in ("dea864a", "f67d5c6", "108ce29"):
+        for commit in ("dea864a", "f67d5c6", "108ce29", "d2d5f81"):
             for total in ("6", "7"):
                 done = subprocess.run([COUNTER, "--name", "n1", "--data", directory / commit,
                                        "--cluster", "n1=127.0.0.1:27441"], capture_output=True,
