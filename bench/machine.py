@@ -1,32 +1,35 @@
-"""Which share of its own bound the bare write path reaches when it writes whole log entries."""
+"""What the bare write path reaches with the encoding and the disk writes that a log of Raft needs."""
 
 from __future__ import annotations
 
-import pathlib
 import statistics
 from collections.abc import Sequence
 
 import writes
 from tables import table
+from turns import Row
 
-ENTRIES = ("--bytes", str(256 + 71), "--probes", "0")  # a command with the other fields of its entry
-Shares = dict[str, dict[int, float]]  # by program and clients
-
-
-def one_start(binaries: pathlib.Path, folder: pathlib.Path, load: writes.Load) -> Shares:
-    floor, _ = writes.bare_write_path(binaries, folder, load, "--probes", "0")
-    programs = {
-        "bare write path": floor,
-        "the same with entries of 327 bytes": writes.bare_write_path(binaries, folder, load, *ENTRIES)[0],
-        "the same in new space without zeros":
-            writes.bare_write_path(binaries, folder, load, *ENTRIES, "--log", "new")[0],
-        "Proa, new log": writes.run_load(writes.proa(binaries, "loop"), folder, load)}
-    return {name: {clients: row["commits_per_second"] / floor[clients]["bound_per_second"]
-                   for clients, row in rows.items()} for name, rows in programs.items()}
+VARIANTS = {"no Raft, compacted log": ["--wire", "raft", "--log", "recycled"],
+            "no Raft, new log with zeros": ["--wire", "raft", "--log", "prepared"],
+            "no Raft, new log without zeros": ["--wire", "raft", "--log", "new"]}
+# The title of a table, a field of each program, and the field of the bare write path that divides it.
+RATIOS = (("Commits/s / bound", "commits_per_second", "bound_per_second"),
+          ("p50 / bare write path", "p50_us", "p50_us"),
+          ("p99 / bare write path", "p99_us", "p99_us"))
 
 
-def share_table(starts: Sequence[Shares]) -> str:
-    numbers = list(starts[0]["bare write path"])
-    return table(("Commits/s / bound, by clients", *map(str, numbers)),
-                 [(name, *(f"{statistics.median(start[name][clients] for start in starts):.2f}"
-                           for clients in numbers)) for name in starts[0]])
+def ratio_table(starts: Sequence[writes.Start], title: str, field: str, divisor: str) -> str:
+    def rows_of(start: writes.Start) -> dict[str, dict[int, Row]]:
+        itself = {} if field == divisor else {writes.BARE: start.floor}
+        return itself | start.variants | {name: rows for name, rows in start.programs.items()
+                                          if name.startswith("Proa")}
+
+    def cell(name: str, clients: int) -> str:
+        ratios = sorted(rows_of(start)[name][clients][field] / start.floor[clients][divisor]
+                        for start in starts)
+        quarter = len(ratios) // 4
+        return f"{statistics.median(ratios):.2f} ({ratios[quarter]:.2f} to {ratios[-1 - quarter]:.2f})"
+
+    return table((f"{title}, by clients", *map(str, starts[0].floor)),
+                 [(name, *(cell(name, clients) for clients in starts[0].floor))
+                  for name in rows_of(starts[0])])

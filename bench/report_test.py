@@ -3,15 +3,18 @@
 
 from __future__ import annotations
 
+import sys
 import unittest
 import xml.dom.minidom
 
+import machine
 import plot
 import tables
+import turns
 import writes
 
 
-def row(commits_per_second: float, p99: float) -> writes.Row:
+def row(commits_per_second: float, p99: float) -> turns.Row:
     return {"commits_per_second": commits_per_second, "bound_per_second": commits_per_second,
             "p50_us": 100.0, "p99_us": p99}
 
@@ -37,6 +40,13 @@ class Report(unittest.TestCase):
         bars = writes.write_bars([start(600, 100), start(900, 100), start(800, 200)])
         self.assertEqual([(bar.limit, bar.figure) for bar in bars], [(0.7, 0.8), (2.5, 3.0), (6, 6.0)])
 
+    def test_a_ratio_of_the_machine_has_the_range_of_the_middle_starts(self) -> None:
+        starts = [start(proa, 100) for proa in (900, 100, 500, 400, 700)]
+        lines = machine.ratio_table(starts, *machine.RATIOS[0]).splitlines()[2:]
+        self.assertEqual([" ".join(line.split()) for line in lines],
+                         ["| bare write path | 1.00 (1.00 to 1.00) |",
+                          "| Proa, loop | 0.50 (0.40 to 0.70) |"])
+
     def test_figures_of_a_part_replace_the_older_ones(self) -> None:
         end = "<!-- end of figures -->"
         page = f"<!-- figures of a -->\nold\n{end}\n<!-- figures of b -->\n{end}"
@@ -47,6 +57,35 @@ class Report(unittest.TestCase):
     def test_the_plot_has_a_line_for_each_program(self) -> None:
         picture = xml.dom.minidom.parseString(plot.plot(writes.rates([start(600, 100)])))
         self.assertEqual(len(picture.getElementsByTagName("polyline")), 4)
+
+
+def program(rows: str, status: int = 0) -> list[str]:
+    return [sys.executable, "-c", "import json, sys, time\n"
+            f"for row in {rows}: print(json.dumps(row), flush=True); input()\nsys.exit({status})"]
+
+
+class Turns(unittest.TestCase):
+    def test_no_program_begins_a_turn_before_all_have_ended_the_one_before(self) -> None:
+        clock = program("({'at': time.monotonic_ns()} for _ in range(4))")
+        rows = turns.take_turns({"a": clock, "b": clock}, 4, seed=1)
+        runs = sorted((row["at"], turn) for name in "ab" for turn, row in enumerate(rows[name]))
+        self.assertEqual([turn for _, turn in runs], [0, 0, 1, 1, 2, 2, 3, 3])
+
+    def test_a_failure_names_the_program(self) -> None:
+        for failing, text in ((program("[{}]", 3), "b ended before its last turn, with status 3"),
+                              (program("[{}, {}]", 1), "b failed after its last turn, with status 1"),
+                              (program("[{}, {'errors': 2}]"), "b: 2 writes failed")):
+            with self.assertRaisesRegex(RuntimeError, text):
+                turns.take_turns({"a": program("[{}, {}]"), "b": failing}, 2, seed=1)
+
+    def test_the_summary_counts_each_commit_and_each_second(self) -> None:
+        quick = {"commands": 2, "commits": 4000, "commits_per_second": 4000, "cpu_us_per_command": 1,
+                 "permilles_us": [10] * 1000}
+        slow = {"commands": 2, "commits": 2000, "commits_per_second": 250, "cpu_us_per_command": 6,
+                "permilles_us": list(range(1000, 2000))}
+        self.assertEqual(turns.summary([quick, slow, quick]),
+                         {"commits_per_second": 1000, "bound_per_second": 200_000, "p50_us": 10,
+                          "p99_us": 1950, "cpu_us_per_command": 2, "stages_us": {}})
 
 
 if __name__ == "__main__":

@@ -8,8 +8,8 @@
 Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, server, start,
 memory and failover. Programs that are compared run in turn, so that other load affects all of them.
 --quick takes about a minute. --docs also writes tables, bars and a plot to docs/. The second line of
-options is for writes; --against also measures the programs of another build. The exit status is 1 only if
-a command failed.
+options is for writes and machine; --against also measures the programs of another build. The exit status is
+1 only if a command failed.
 """
 
 import argparse
@@ -41,17 +41,23 @@ def folder_for(arguments, part):
         yield pathlib.Path(folder)
 
 
-def load_of(arguments):
-    return writes.Load(arguments.clients, arguments.seconds, warm_up=0.1 if arguments.quick else 0.5)
+def starts_of(arguments):
+    """The parts writes and machine show the same runs."""
+    if arguments.measured:
+        return arguments.measured
+    load = writes.Load(arguments.clients, arguments.seconds, warm_up=0 if arguments.quick else 0.5)
+    programs = writes.programs_of(arguments.binaries, arguments.proposers, arguments.against,
+                                  compact_bytes=60_000_000 if arguments.quick else 200_000_000)
+    variants = machine.VARIANTS if "machine" in arguments.only else {}
+    for number in range(1, arguments.starts + 1):
+        with folder_for(arguments, f"writes, start {number} of {arguments.starts}") as folder:
+            arguments.measured.append(
+                writes.one_start(arguments.binaries, folder, load, programs, variants, number))
+    return arguments.measured
 
 
 def measure_writes(arguments):
-    load = load_of(arguments)
-    programs = writes.programs_of(arguments.binaries, arguments.proposers, arguments.against)
-    starts = []
-    for number in range(1, arguments.starts + 1):
-        with folder_for(arguments, f"writes, start {number} of {arguments.starts}") as folder:
-            starts.append(writes.one_start(arguments.binaries, folder, load, programs, number))
+    starts = starts_of(arguments)
     text = [f"Writes of 256 bytes on three servers, each write synced; medians, starts: {len(starts)}",
             writes.write_table(starts)]
     if arguments.docs:
@@ -68,10 +74,9 @@ def measure_writes(arguments):
 
 
 def measure_machine(arguments):
-    with folder_for(arguments, "machine") as folder:
-        starts = [machine.one_start(arguments.binaries, folder, load_of(arguments))
-                  for _ in range(arguments.starts)]
-    return [f"Medians, starts: {len(starts)}", machine.share_table(starts)], []
+    starts = starts_of(arguments)
+    return ["The median of the starts, and the range of their middle half:",
+            *(machine.ratio_table(starts, *ratio) for ratio in machine.RATIOS)], []
 
 
 def measure_tenfold(arguments):
@@ -104,7 +109,7 @@ def measure_start(arguments):
 def measure_memory(arguments):
     if why := memory.missing():
         return [], [memory.memory_bar(None, why)]
-    seconds = 9 if arguments.quick else 600
+    seconds = 6 if arguments.quick else 600
     with folder_for(arguments, "memory") as folder:
         peaks = memory.measure(arguments.binaries / "proa", folder, seconds)
     return ([f"Memory in a run of {seconds} seconds with snapshots, a slow and a restarting follower:",
@@ -131,15 +136,16 @@ def parse_arguments():
     parser.add_argument("--data", default=".", help="a folder on the disk to measure")
     parser.add_argument("--docs", action="store_true", help="write the figures to docs/performance.md")
     parser.add_argument("--starts", type=int, help="7, or 1 with --quick")
-    parser.add_argument("--seconds", type=float, help="measured time of a run: 2, or 0.2 with --quick")
+    parser.add_argument("--seconds", type=float, help="measured time of a run: 2, or 0.1 with --quick")
     parser.add_argument("--clients", type=int, nargs="+", default=[1, 16, 256, 1024])
     parser.add_argument("--proposers", nargs="+", choices=KINDS, default=KINDS)
     parser.add_argument("--against", type=pathlib.Path, help="programs of another build")
+    parser.set_defaults(measured=[])
     arguments = parser.parse_args()
     if arguments.docs and (arguments.quick or arguments.against):
         parser.error("--docs needs a full run, without --quick and --against")
     arguments.starts = arguments.starts or (1 if arguments.quick else 7)
-    arguments.seconds = arguments.seconds or (0.2 if arguments.quick else 2)
+    arguments.seconds = arguments.seconds or (0.1 if arguments.quick else 2)
     return arguments
 
 

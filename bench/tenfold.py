@@ -17,7 +17,7 @@ def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float) -> str
                              ("2560 clients", dataclasses.replace(usual, clients=[2560]), "256"),
                              ("2560 bytes", usual, "2560"),
                              ("ten times the log", dataclasses.replace(usual, warm_up=19 * seconds), "256")):
-        floors, _ = writes.bare_write_path(binaries, folder, load, "--bytes", size, "--probes", "0")
+        floors, _ = writes.bare_write_path(binaries, folder, load, "--bytes", size)
         (floor,) = floors.values()
         (row,) = writes.run_load([*writes.proa(binaries, "loop"), "--bytes", size], folder, load).values()
         rows.append((name, f"{row['last_index']:,}", f"{row['commits_per_second']:,.0f}",

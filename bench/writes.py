@@ -4,18 +4,21 @@ from __future__ import annotations
 
 import dataclasses
 import json
+import math
 import pathlib
 import statistics
 import subprocess
 import sys
 from collections.abc import Callable, Sequence
-from typing import Any
 
 from tables import Bar, table
+from turns import Row, summary, take_turns
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests"))
 from ports import free_ports  # noqa: E402
 
+BARE = "bare write path"
+TURN_SECONDS = 0.25
 SYNC = "sync of 256 B over zeros"
 COMPACTED = "loop, compacted log"  # its segments were written over before
 PEERS = {"hashicorp/raft": [], "hashicorp/raft, tuned": ["--tuned"]}
@@ -25,8 +28,6 @@ STAGES = ("append", "disk", "sync", "follower", "commit", "apply", "answer")
 SHARES = ((16, "loop", 0.7), (256, "loop", 0.7), (1024, "loop", 0.6),
           (16, COMPACTED, 0.7), (256, COMPACTED, 0.7), (1024, COMPACTED, 0.6),
           (16, "thread", 0.6), (256, "thread", 0.6), (1024, "thread", 0.5))
-
-Row = dict[str, Any]  # what a program measured with one number of clients
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,6 +50,7 @@ class Start:
     floor: dict[int, Row]
     probes: dict[str, Row]
     programs: dict[str, dict[int, Row]]
+    variants: dict[str, dict[int, Row]] = dataclasses.field(default_factory=dict)  # of the bare write path
 
 
 def proa(binaries: pathlib.Path, kind: str) -> list[str]:
@@ -56,24 +58,29 @@ def proa(binaries: pathlib.Path, kind: str) -> list[str]:
 
 
 def programs_of(binaries: pathlib.Path, kinds: Sequence[str],
-                against: pathlib.Path | None) -> dict[str, list[str]]:
+                against: pathlib.Path | None, compact_bytes: int) -> dict[str, list[str]]:
     """The commands to compare, by the names that the table shows."""
     programs = {f"Proa, {kind}": proa(binaries, kind) for kind in kinds}
     if "loop" in kinds:
-        programs[f"Proa, {COMPACTED}"] = [*proa(binaries, "loop"), "--compact-bytes", str(200_000_000)]
+        programs[f"Proa, {COMPACTED}"] = [*proa(binaries, "loop"), "--compact-bytes", str(compact_bytes)]
     if against is not None:
         programs |= {f"other build, {kind}": proa(against, kind) for kind in kinds}
     if (peer := binaries / "raft_load").exists():
-        programs |= {name: [str(peer), *words] for name, words in PEERS.items()}
+        for name, words in PEERS.items():
+            servers = ",".join(f"n{number}=127.0.0.1:{port}" for number, port in enumerate(free_ports(3), 1))
+            programs[name] = [str(peer), *words, "--servers", servers]
     return programs
+
+
+def bare(binaries: pathlib.Path, folder: pathlib.Path, load: Load) -> list[str]:
+    return [str(binaries / "bare_write_path"), "--dir", str(folder), "--probes", "0", "--rounds", "20",
+            "--at-least", f"{1000 * load.seconds:.0f}", "--commands", ",".join(map(str, load.clients))]
 
 
 def bare_write_path(binaries: pathlib.Path, folder: pathlib.Path,
                     load: Load, *words: str) -> tuple[dict[int, Row], dict[str, Row]]:
     report = folder / "floor.json"
-    subprocess.run([binaries / "bare_write_path", "--dir", folder, "--json", report, "--probes", "300",
-                    "--rounds", "100", "--at-least", f"{1000 * load.seconds:.0f}",
-                    "--commands", ",".join(map(str, load.clients)), *words],
+    subprocess.run([*bare(binaries, folder, load), "--json", report, *words],
                    check=True, stdout=subprocess.DEVNULL)
     measured = json.loads(report.read_text(encoding="utf-8"))
     return ({row["commands"]: row for row in measured["rounds"]},
@@ -81,9 +88,6 @@ def bare_write_path(binaries: pathlib.Path, folder: pathlib.Path,
 
 
 def run_load(command: list[str], folder: pathlib.Path, load: Load) -> dict[int, Row]:
-    if command[0].endswith("raft_load"):
-        servers = ",".join(f"n{number}=127.0.0.1:{port}" for number, port in enumerate(free_ports(3), 1))
-        command = [*command, "--servers", servers]
     done = subprocess.run([*command, "--data", str(folder), *load.words()], check=True,
                           stdout=subprocess.PIPE, text=True)
     rows: list[Row] = [json.loads(line) for line in done.stdout.splitlines()]
@@ -92,14 +96,33 @@ def run_load(command: list[str], folder: pathlib.Path, load: Load) -> dict[int, 
     return {row["clients"]: row for row in rows}
 
 
+def knows_turns(program: str) -> bool:
+    """The program of an older build does not. Then all run one after another."""
+    shown = subprocess.run([program, "--help"], capture_output=True, text=True, check=False)
+    return "-turns" in shown.stdout + shown.stderr
+
+
 def one_start(binaries: pathlib.Path, folder: pathlib.Path, load: Load, programs: dict[str, list[str]],
-              number: int) -> Start:
-    """Every second start has the programs in the opposite order."""
-    floor, probes = bare_write_path(binaries, folder, load)
-    names = list(programs) if number % 2 else list(reversed(programs))
-    measured = {name: run_load(programs[name], folder / str(place), load)
-                for place, name in enumerate(names)}
-    return Start(floor, probes, measured)
+              variants: dict[str, list[str]], number: int) -> Start:
+    """With each number of clients, the first turns are the warm-up."""
+    _, probes = bare_write_path(binaries, folder, load, "--rounds", "0", "--probes", "300")
+    take_part = all(knows_turns(command[0]) for command in programs.values())
+    seconds = load.seconds / math.ceil(load.seconds / TURN_SECONDS)
+    warm_up = round(load.warm_up / seconds)
+    each = warm_up + round(load.seconds / seconds)
+    turns = Load([clients for clients in load.clients for _ in range(each)], seconds, warm_up=seconds / 10)
+    commands = {name: [*bare(binaries, folder, turns), "--turns", "yes", *words]
+                for name, words in {BARE: [], **variants}.items()}
+    commands |= {name: [*command, "--data", str(folder / str(place)), "--turns", *turns.words()]
+                 for place, (name, command) in enumerate(programs.items()) if take_part}
+    measured = {name: {clients: summary(rows[place * each + warm_up:(place + 1) * each])
+                       for place, clients in enumerate(load.clients)}
+                for name, rows in take_turns(commands, len(turns.clients), seed=number).items()}
+    if not take_part:
+        for name in programs if number % 2 else reversed(programs):
+            measured[name] = run_load(programs[name], folder / str(len(measured)), load)
+    return Start(measured[BARE], probes, {name: measured[name] for name in programs},
+                 {name: measured[name] for name in variants})
 
 
 def median(starts: Sequence[Start], figure: Callable[[Start], float]) -> float:
@@ -116,7 +139,7 @@ def write_table(starts: Sequence[Start]) -> str:
         def floor(field: str, clients: int = clients) -> float:
             return median(starts, lambda start: start.floor[clients][field])
 
-        rows.append(("bare write path", str(clients), f"{floor('bound_per_second'):,.0f}",
+        rows.append((BARE, str(clients), f"{floor('bound_per_second'):,.0f}",
                      f"{floor('p50_us'):,.0f}", f"{floor('p99_us'):,.0f}",
                      f"{floor('cpu_us_per_command'):.1f}"))
         rows += [(name, str(clients), f"{of(name, 'commits_per_second'):,.0f}",

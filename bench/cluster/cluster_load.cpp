@@ -34,6 +34,7 @@ struct Arguments {
   double warm_up = 0.5;
   std::uint64_t compact_bytes = 0;
   bool without_metrics = false;
+  bool takes_turns = false;
 };
 
 int fail_with(const Error& error) {
@@ -88,6 +89,9 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
   const double commits = static_cast<double>(result.commits);
   const double seconds = static_cast<double>(result.took.count()) / 1e9;
   const double cpu = meter.cpu_seconds(0) + meter.cpu_seconds(1) + meter.cpu_seconds(2);
+  json::array permilles;
+  for (std::uint64_t permille = 0; permille < 1000; ++permille)
+    permilles.emplace_back(microseconds(result.latency.quantile(permille)));
   return {
       {"clients", options.clients},
       {"commits", result.commits},
@@ -97,6 +101,7 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
       {"p50_us", microseconds(result.latency.quantile(500))},
       {"p99_us", microseconds(result.latency.quantile(990))},
       {"p999_us", microseconds(result.latency.quantile(999))},
+      {"permilles_us", permilles},
       {"cpu_us_per_commit", cpu * 1e6 / commits},
       {"leader_cpu_us_per_commit", meter.cpu_seconds(0) * 1e6 / commits},
       {"leader_switches_per_commit", meter.switches(0) / commits},
@@ -106,21 +111,25 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
 }
 
 Result<void> wait_until_leading(Raft& raft) {
-  for (int tries = 0; tries < 600; ++tries) {
+  for (int tries = 0; tries < 3000; ++tries) {
     const Status status = raft.status();
     if (status.role == Role::leader && status.commit_index >= LogIndex{2}) return {};
-    std::this_thread::sleep_for(50ms);
+    std::this_thread::sleep_for(10ms);
   }
   return fail(Errc::deadline, "no leadership within 30 s");
 }
 
-/// Writes until the log has been compacted and uses old segments again.
-void use_old_segments(RunningServer& leader, std::size_t command_bytes) {
-  while (leader.log->counters().rolls_into_recycled == 0) {
+/// Writes until the log needs no new segment any more. One compaction frees too few for that.
+void use_old_segments(RunningServer& leader, const Arguments& arguments) {
+  const std::uint64_t segments = arguments.compact_bytes / WalOptions{}.segment_bytes;
+  while (leader.log->counters().rolls_into_recycled <= 2 * segments) {
     run_load(
         *leader.raft, *leader.runtime,
-        {.clients = 1024, .command_bytes = command_bytes, .warm_up = {}, .measured = 200ms}, [] {},
-        [] {});
+        {.clients = 1024,
+         .command_bytes = arguments.command_bytes,
+         .warm_up = {},
+         .measured = 200ms},
+        [] {}, [] {});
   }
 }
 
@@ -147,7 +156,7 @@ Result<void> run_leader(const Arguments& arguments) {
                          .metrics = arguments.without_metrics ? nullptr : stages,
                          .compact_bytes = arguments.compact_bytes}));
   PROA_TRY(wait_until_leading(*leader.raft));
-  if (arguments.compact_bytes > 0) use_old_segments(leader, arguments.command_bytes);
+  if (arguments.compact_bytes > 0) use_old_segments(leader, arguments);
   const auto nanoseconds = [](double seconds) {
     return Duration{static_cast<std::int64_t>(seconds * 1e9)};
   };
@@ -163,8 +172,10 @@ Result<void> run_leader(const Arguments& arguments) {
                  .measured = nanoseconds(arguments.seconds)});
     if (result["commits"] == 0) return fail(Errc::deadline, "no write was acknowledged in a run");
     result["proposers"] = arguments.proposers;
+    if (!arguments.takes_turns) result.erase("permilles_us");
     std::printf("%s\n", json::serialize(result).c_str());
     std::fflush(stdout);
+    if (arguments.takes_turns && std::getchar() == EOF) break;
   }
   LogIndex acknowledged;  // read on the loop, after the turn of the last answer
   Fn<void()> look = [&] { acknowledged = leader.raft->status().applied_index; };
@@ -236,6 +247,7 @@ int main(int argc, char** argv) {
                  "0: none");
   app.add_flag("--without-metrics", arguments.without_metrics,
                "the leader has no metrics sink, so there are no stages_us");
+  app.add_flag("--turns", arguments.takes_turns, "after each run, wait for a byte of input");
   CLI11_PARSE(app, argc, argv);
   return proa::bench::run(std::move(arguments));
 }

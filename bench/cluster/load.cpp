@@ -167,6 +167,7 @@ LoadResult run_load(Raft& raft, Runtime& runtime, const LoadOptions& options, Fn
   const Instant began = runtime.now();
   run.phase = Phase::measured;
   std::this_thread::sleep_for(options.measured);
+  const bool passed = raft.barrier().get().has_value();  // a pause of the disk counts in full
   run.phase = Phase::over;
   run.result.took = runtime.now() - began;
   end();
@@ -176,6 +177,7 @@ LoadResult run_load(Raft& raft, Runtime& runtime, const LoadOptions& options, Fn
   for (std::thread& thread : threads)
     thread.join();
   if (options.proposers != Proposers::blocking) local.add_to(run.result);
+  if (!passed) ++run.result.errors;
   return std::move(run.result);
 }
 

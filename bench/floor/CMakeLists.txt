@@ -1,8 +1,9 @@
-# The lower bound for replicated writes: the same system calls without Proa.
+# The lower bound for replicated writes: the same system calls without Raft.
 proa_executable(bare_write_path
   LAYER   11
-  DEPS    base
-  SOURCES bare_write_path.cpp follower.cpp leader.cpp probes.cpp report.cpp system.cpp
+  DEPS    wire
+  SOURCES bare_write_path.cpp follower.cpp leader.cpp log_file.cpp probes.cpp report.cpp
+          requests.cpp system.cpp
   LINK    fmt::fmt Threads::Threads)
 
 # The cost of the loop: a turn, a message, a post and a timer, compared with epoll.

@@ -20,14 +20,17 @@ namespace {
 constexpr const char* kUsage =
     "bare_write_path [OPTION VALUE]...\n"
     "\n"
-    "Measures the sockets and files of a replicated write without Proa: its lower bound.\n"
+    "Measures the sockets and files of a replicated write without Raft: its lower bound.\n"
     "  --dir DIR       directory for the logs, on the disk to measure (default: here)\n"
     "  --rounds N      rounds for each number of commands, 0 for none (default: 2000)\n"
     "  --probes N      repetitions of each probe, 0 for none (default: 1000)\n"
     "  --commands ...  commands per round (default: 1,16,64,256,1024)\n"
     "  --bytes N       of a command (default: 256)\n"
     "  --at-least MS   more rounds follow until a run has lasted so many milliseconds\n"
-    "  --log new       write to reserved space, as a new log does, and not over zeros\n"
+    "  --log KIND      write past the page cache, as Proa does. recycled: over old bytes;\n"
+    "                  prepared: also zeros for the next segment; new: to reserved space\n"
+    "  --wire raft     encode and decode requests of hashicorp/raft, and compute checksums\n"
+    "  --turns yes     after each run, print a line of JSON and wait for a byte of input\n"
     "  --json FILE     the same figures for programs\n";
 
 struct Options {
@@ -35,6 +38,7 @@ struct Options {
   Load load = {};
   std::size_t probes = 1000;
   std::string json = {};
+  bool takes_turns = false;
 };
 
 std::size_t number_of(const std::string& text) {
@@ -55,6 +59,13 @@ std::vector<std::size_t> numbers_of(std::string_view text) {
   return numbers;
 }
 
+LogFile::Content log_of(std::string_view kind) {
+  if (kind == "recycled") return LogFile::Content::recycled;
+  if (kind == "prepared") return LogFile::Content::prepared;
+  if (kind == "new") return LogFile::Content::reserved;
+  die(kUsage);
+}
+
 Options options_of(std::span<char*> arguments) {
   Options options;
   for (std::size_t at = 1; at < arguments.size(); at += 2) {
@@ -73,8 +84,12 @@ Options options_of(std::span<char*> arguments) {
       options.load.command_bytes = number_of(value);
     } else if (name == "--at-least") {
       options.load.at_least = std::chrono::milliseconds{number_of(value)};
-    } else if (name == "--log" && value == "new") {
-      options.load.log = LogFile::Content::reserved;
+    } else if (name == "--log") {
+      options.load.log = log_of(value);
+    } else if (name == "--wire" && value == "raft") {
+      options.load.encodes = true;
+    } else if (name == "--turns" && value == "yes") {
+      options.takes_turns = true;
     } else if (name == "--json") {
       options.json = value;
     } else {
@@ -106,7 +121,12 @@ void run(const Options& options) {
   const WorkDirectory directory(options.directory);
   std::vector<RoundResult> rounds;
   if (options.load.rounds > 0) {
-    rounds = measure_rounds(directory.path(), options.load);
+    measure_rounds(directory.path(), options.load, [&](const RoundResult& result) {
+      rounds.push_back(result);
+      if (!options.takes_turns) return true;
+      require(std::puts(as_json(result).c_str()) >= 0 && std::fflush(stdout) == 0, "print");
+      return std::getchar() != EOF;
+    });
   }
   std::vector<Probe> probes;
   if (options.probes > 0) probes = measure_probes(directory.path(), options.probes);

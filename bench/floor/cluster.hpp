@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
+#include "bench/floor/log_file.hpp"
 #include "bench/floor/system.hpp"
 
 /// The bare write path: a leader and two followers on loopback, three processes with one event-loop
@@ -36,11 +38,13 @@ struct Load {
   std::size_t rounds = 2000;
   Nanoseconds at_least = {};  ///< more rounds follow until a run has lasted so long
   LogFile::Content log = LogFile::Content::zeros;
+  bool encodes = false;  ///< rounds are requests, see requests.hpp
 };
 
 /// The results for one number of commands per round.
 struct RoundResult {
   std::size_t commands = 0;
+  std::size_t commits = 0;
   Spread round = {};
   double commits_per_second = 0;  ///< upper bound: commands / p50
   double reached_per_second = 0;  ///< with the slow rounds
@@ -52,9 +56,10 @@ struct RoundResult {
   double cpu_us_per_command = 0;  ///< of the three processes
 };
 
-[[noreturn]] void run_follower(Fd leader, const std::string& path, LogFile::Content content);
+[[noreturn]] void run_follower(Fd leader, const std::string& path, const Load& load);
 
-/// Starts the followers, measures, stops them.
-std::vector<RoundResult> measure_rounds(const std::string& directory, const Load& load);
+/// Starts the followers, measures, stops them. Passes the result of each run to `goes_on`.
+void measure_rounds(const std::string& directory, const Load& load,
+                    const std::function<bool(const RoundResult&)>& goes_on);
 
 }  // namespace proa::bench

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "bench/floor/cluster.hpp"
+#include "bench/floor/requests.hpp"
 
 namespace proa::bench {
 namespace {
@@ -46,8 +47,8 @@ class Inbox {
 
 }  // namespace
 
-void run_follower(Fd leader, const std::string& path, LogFile::Content content) {
-  LogFile log(path, content);
+void run_follower(Fd leader, const std::string& path, const Load& load) {
+  LogFile log(path, load.log);
   Epoll epoll;
   epoll.add(leader.get(), EPOLLIN);
   Inbox inbox;
@@ -62,8 +63,12 @@ void run_follower(Fd leader, const std::string& path, LogFile::Content content) 
     while (inbox.next(header, body)) {
       if (header.kind == Header::Kind::stop) std::_Exit(0);
       if (header.kind == Header::Kind::report) answer.is_report = 1;
-      if (header.kind == Header::Kind::round) batch.push_back({body.data(), body.size()});
       answer.round = header.round;
+      if (header.kind != Header::Kind::round) continue;
+      batch.push_back({body.data(), body.size()});
+      if (!load.encodes) continue;
+      decode_request(body);
+      compute_checksum(body);
     }
     if (batch.empty() && answer.is_report == 0) continue;
     if (!batch.empty()) log.append_and_sync(batch);

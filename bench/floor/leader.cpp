@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "bench/floor/cluster.hpp"
+#include "bench/floor/requests.hpp"
 
 namespace proa::bench {
 namespace {
@@ -23,7 +24,7 @@ struct Follower {
 class Leader {
  public:
   Leader(const std::string& directory, const Load& load)
-      : load_(load), log_(directory + "/leader.log", load.log) {
+      : load_(load), log_(directory + "/leader.log", load.log), encoder_(load.command_bytes) {
     for (std::size_t number = 0; number < kFollowers; ++number)
       start_follower(number, directory + "/follower" + std::to_string(number) + ".log");
   }
@@ -45,6 +46,7 @@ class Leader {
 
   Load load_;
   LogFile log_;
+  RequestEncoder encoder_;
   std::array<Follower, kFollowers> followers_;
   Epoll epoll_;
   std::vector<std::byte> message_;
@@ -63,7 +65,7 @@ void Leader::start_follower(std::size_t number, const std::string& path) {
     {
       const Fd closed = std::move(connection.here);
     }
-    run_follower(std::move(connection.there), path, load_.log);
+    run_follower(std::move(connection.there), path, load_);
   }
   follower.connection = std::move(connection.here);
   epoll_.add(follower.connection.get(), EPOLLIN);
@@ -119,8 +121,11 @@ void Leader::take_acknowledgements() {
 Nanoseconds Leader::run_round(std::size_t commands) {
   const Nanoseconds begun = now();
   ++round_;
-  send_to_all({.kind = Header::Kind::round}, commands * load_.command_bytes);
+  message_.resize(sizeof(Header) + (load_.encodes ? 0 : commands * load_.command_bytes));
+  if (load_.encodes) encoder_.append_to(message_, commands);
   const iovec body{message_.data() + sizeof(Header), message_.size() - sizeof(Header)};
+  send_to_all({.kind = Header::Kind::round}, body.iov_len);
+  if (load_.encodes) compute_checksum(message_);
   log_.append_and_sync(std::span{&body, 1});
   while (!a_follower_has(round_)) {
     epoll_.wait();
@@ -165,9 +170,10 @@ RoundResult Leader::measure(std::size_t commands) {
   const auto per_round = [rounds](std::int64_t value) {
     return static_cast<double>(value) / static_cast<double>(rounds);
   };
-  RoundResult result{.commands = commands, .round = spread_of(std::move(durations))};
+  RoundResult result{
+      .commands = commands, .commits = commands * rounds, .round = spread_of(std::move(durations))};
   result.commits_per_second = static_cast<double>(commands) * 1e6 / result.round.p50_us;
-  result.reached_per_second = static_cast<double>(commands * rounds) / took.count();
+  result.reached_per_second = static_cast<double>(result.commits) / took.count();
   double cpu_us = 0;
   for (std::size_t process = 0; process < after.size(); ++process) {
     const Usage used = after[process] - before[process];
@@ -191,14 +197,13 @@ void Leader::stop() {
 
 }  // namespace
 
-std::vector<RoundResult> measure_rounds(const std::string& directory, const Load& load) {
+void measure_rounds(const std::string& directory, const Load& load,
+                    const std::function<bool(const RoundResult&)>& goes_on) {
   Leader leader(directory, load);
-  std::vector<RoundResult> results;
-  results.reserve(load.commands.size());
-  for (const std::size_t commands : load.commands)
-    results.push_back(leader.measure(commands));
+  for (const std::size_t commands : load.commands) {
+    if (!goes_on(leader.measure(commands))) break;
+  }
   leader.stop();
-  return results;
 }
 
 }  // namespace proa::bench

@@ -12,6 +12,8 @@
 #include <thread>
 #include <utility>
 
+#include "bench/floor/log_file.hpp"
+
 namespace proa::bench {
 namespace {
 

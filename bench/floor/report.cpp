@@ -34,20 +34,28 @@ std::string as_table(const std::vector<RoundResult>& rounds, const std::vector<P
   return text;
 }
 
+std::string as_json(const RoundResult& result) {
+  std::string permilles;
+  for (const double time : result.round.permilles_us)
+    permilles += fmt::format("{}{:.1f}", permilles.empty() ? "" : ", ", time);
+  return fmt::format(
+      "{{\"commands\": {}, \"p50_us\": {:.2f}, \"p99_us\": {:.2f}, "
+      "\"bound_per_second\": {:.0f}, \"leader_switches\": {:.3f}, "
+      "\"leader_syncs\": {:.3f}, \"follower_switches\": {:.3f}, "
+      "\"follower_syncs\": {:.3f}, \"leader_cpu_us\": {:.2f}, "
+      "\"cpu_us_per_command\": {:.4f}, \"commits_per_second\": {:.0f}, "
+      "\"commits\": {}, \"permilles_us\": [{}]}}",
+      result.commands, result.round.p50_us, result.round.p99_us, result.commits_per_second,
+      result.leader_switches, result.leader_syncs, result.follower_switches, result.follower_syncs,
+      result.leader_cpu_us, result.cpu_us_per_command, result.reached_per_second, result.commits,
+      permilles);
+}
+
 std::string as_json(const std::vector<RoundResult>& rounds, const std::vector<Probe>& probes) {
   std::string text = "{\"rounds\": [";
   auto out = std::back_inserter(text);
-  for (const RoundResult& r : rounds) {
-    fmt::format_to(out,
-                   "{}\n  {{\"commands\": {}, \"p50_us\": {:.2f}, \"p99_us\": {:.2f}, "
-                   "\"bound_per_second\": {:.0f}, \"leader_switches\": {:.3f}, "
-                   "\"leader_syncs\": {:.3f}, \"follower_switches\": {:.3f}, "
-                   "\"follower_syncs\": {:.3f}, \"leader_cpu_us\": {:.2f}, "
-                   "\"cpu_us_per_command\": {:.4f}, \"commits_per_second\": {:.0f}}}",
-                   &r == rounds.data() ? "" : ",", r.commands, r.round.p50_us, r.round.p99_us,
-                   r.commits_per_second, r.leader_switches, r.leader_syncs, r.follower_switches,
-                   r.follower_syncs, r.leader_cpu_us, r.cpu_us_per_command, r.reached_per_second);
-  }
+  for (const RoundResult& r : rounds)
+    fmt::format_to(out, "{}\n  {}", &r == rounds.data() ? "" : ",", as_json(r));
   text += "], \"probes\": [";
   for (const Probe& p : probes) {
     fmt::format_to(out,

@@ -4,7 +4,6 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
-#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -47,55 +46,6 @@ Usage usage() {
   };
   return {.cpu_ns = nanoseconds(used.ru_utime) + nanoseconds(used.ru_stime),
           .voluntary_switches = used.ru_nvcsw};
-}
-
-LogFile::LogFile(const std::string& path, Content content)
-    : fd_(::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)), content_(content) {
-  require(fd_.get() >= 0, "create the log file");
-  if (content == Content::reserved)
-    require(::fcntl(fd_.get(), F_SETFL, O_DIRECT) == 0, "use O_DIRECT");
-  if (content != Content::zeros) return;
-  const std::vector<std::byte> zeros(1U << 20U);
-  for (std::size_t at = 0; at < kBytes; at += zeros.size()) {
-    const ssize_t wrote = ::pwrite(fd_.get(), zeros.data(), zeros.size(), static_cast<off_t>(at));
-    require(wrote == static_cast<ssize_t>(zeros.size()), "write zeros");
-  }
-  require(::fsync(fd_.get()) == 0, "sync the zeros");
-}
-
-/// Reserves space and copies the pieces to huge pages.
-iovec LogFile::prepare_direct_write(std::span<const iovec> pieces, std::size_t bytes) {
-  static auto* const kBuffer = static_cast<std::byte*>(std::aligned_alloc(2U << 20U, kBytes));
-  require(kBuffer != nullptr && bytes <= kBytes, "hold a write in memory");
-  if (reserved_ == 0) ::madvise(kBuffer, kBytes, MADV_HUGEPAGE);  // without it only slower
-  if (end_ + bytes > reserved_) {
-    reserved_ += kBytes;
-    require(::fallocate(fd_.get(), 0, 0, static_cast<off_t>(reserved_)) == 0, "reserve space");
-  }
-  std::byte* at = kBuffer;
-  for (const iovec& piece : pieces)
-    at = std::copy_n(static_cast<const std::byte*>(piece.iov_base), piece.iov_len, at);
-  return {kBuffer, bytes};
-}
-
-void LogFile::append_and_sync(std::span<const iovec> pieces) {
-  std::size_t bytes = 0;
-  for (const iovec& piece : pieces)
-    bytes += piece.iov_len;
-  const std::size_t blocks = (bytes + kBlock - 1) / kBlock * kBlock;
-  if (end_ + bytes > kBytes && content_ == Content::zeros) end_ = 0;
-  iovec aligned = {};
-  if (content_ == Content::reserved) {
-    aligned = prepare_direct_write(pieces, blocks);
-    pieces = {&aligned, 1};
-    bytes = blocks;
-  }
-  const ssize_t wrote = ::pwritev(fd_.get(), pieces.data(), static_cast<int>(pieces.size()),
-                                  static_cast<off_t>(end_));
-  require(wrote == static_cast<ssize_t>(bytes), "write");
-  require(::fdatasync(fd_.get()) == 0, "sync");
-  ++syncs_;
-  end_ += content_ == Content::empty ? bytes : blocks;
 }
 
 Connection loopback_connection() {
@@ -159,11 +109,12 @@ std::size_t try_write(int fd, std::span<const std::byte> bytes) {
 
 Spread spread_of(std::vector<Nanoseconds> durations) {
   std::sort(durations.begin(), durations.end());
-  const auto at = [&](std::size_t percent) {
-    const auto value = durations[(durations.size() - 1) * percent / 100];
-    return static_cast<double>(value.count()) / 1000.0;
-  };
-  return {.p50_us = at(50), .p99_us = at(99)};
+  std::vector<double> permilles;
+  for (std::size_t permille = 0; permille < 1000; ++permille) {
+    const auto value = durations[durations.size() * permille / 1000];
+    permilles.push_back(static_cast<double>(value.count()) / 1000.0);
+  }
+  return {.p50_us = permilles[500], .p99_us = permilles[990], .permilles_us = permilles};
 }
 
 }  // namespace proa::bench

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <sys/uio.h>
-
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -47,32 +45,6 @@ struct Usage {
 };
 Usage usage();
 
-/// Like a segment of the log: a synced file of zeros that is filled in whole blocks. When it is
-/// full, writing continues at its beginning.
-class LogFile {
- public:
-  static constexpr std::size_t kBlock = 4096;
-  static constexpr std::size_t kBytes = 64U << 20U;
-
-  enum class Content {
-    zeros,
-    empty,
-    reserved,  ///< never written before, like a new log: it grows by kBytes and has no page cache
-  };
-  LogFile(const std::string& path, Content content);
-  void append_and_sync(std::span<const iovec> pieces);  ///< pwritev, then fdatasync
-  std::int64_t syncs() const { return syncs_; }
-
- private:
-  iovec prepare_direct_write(std::span<const iovec> pieces, std::size_t bytes);
-
-  Fd fd_;
-  Content content_;
-  std::size_t reserved_ = 0;
-  std::size_t end_ = 0;
-  std::int64_t syncs_ = 0;
-};
-
 /// A loopback TCP connection without delay; both ends non-blocking.
 struct Connection {
   Fd here;
@@ -99,6 +71,7 @@ std::size_t try_write(int fd, std::span<const std::byte> bytes);
 struct Spread {
   double p50_us = 0;
   double p99_us = 0;
+  std::vector<double> permilles_us = {};  ///< 0 to 999
 };
 Spread spread_of(std::vector<Nanoseconds> durations);
 

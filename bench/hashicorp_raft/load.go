@@ -16,14 +16,15 @@ const (
 )
 
 type result struct {
-	Clients          int     `json:"clients"`
-	Commits          int     `json:"commits"`
-	Errors           int64   `json:"errors"`
-	CommitsPerSecond float64 `json:"commits_per_second"`
-	P50              float64 `json:"p50_us"`
-	P99              float64 `json:"p99_us"`
-	P999             float64 `json:"p999_us"`
-	CPUPerCommit     float64 `json:"cpu_us_per_commit"`
+	Clients          int       `json:"clients"`
+	Commits          int       `json:"commits"`
+	Errors           int64     `json:"errors"`
+	CommitsPerSecond float64   `json:"commits_per_second"`
+	P50              float64   `json:"p50_us"`
+	P99              float64   `json:"p99_us"`
+	P999             float64   `json:"p999_us"`
+	CPUPerCommit     float64   `json:"cpu_us_per_commit"`
+	Permilles        []float64 `json:"permilles_us,omitempty"`
 }
 
 type phase = int32
@@ -64,6 +65,9 @@ func measure(leader *raft.Raft, clients int, warmUp, measured time.Duration, pro
 	began := time.Now()
 	now.Store(measuring)
 	time.Sleep(measured)
+	if leader.Barrier(0).Error() != nil { // a pause of the disk counts in full
+		errors.Add(1)
+	}
 	now.Store(over)
 	took := time.Since(began)
 	cpuAfter, errAfter := cpuSeconds(processes)
@@ -80,6 +84,10 @@ func measure(leader *raft.Raft, clients int, warmUp, measured time.Duration, pro
 	quantile := func(permille int) float64 {
 		return float64(all[len(all)*permille/1000]) / float64(time.Microsecond)
 	}
+	permilles := make([]float64, 1000)
+	for permille := range permilles {
+		permilles[permille] = quantile(permille)
+	}
 	return result{
 		Clients:          clients,
 		Commits:          len(all),
@@ -89,5 +97,6 @@ func measure(leader *raft.Raft, clients int, warmUp, measured time.Duration, pro
 		P99:              quantile(990),
 		P999:             quantile(999),
 		CPUPerCommit:     (cpuAfter - cpuBefore) * 1e6 / float64(len(all)),
+		Permilles:        permilles,
 	}, nil
 }

@@ -28,6 +28,7 @@ func main() {
 		tuned   = flag.Bool("tuned", false, "1024 entries in a request and BatchApplyCh instead of the defaults")
 		seconds = flag.Float64("seconds", 2, "measured time of a run")
 		warmUp  = flag.Float64("warm-up", 0.5, "seconds before it")
+		turns   = flag.Bool("turns", false, "after each run, wait for a byte of input")
 	)
 	flag.Parse()
 	var err error
@@ -37,7 +38,7 @@ func main() {
 			select {} // the leader's process ends this one
 		}
 	} else {
-		err = lead(settings{servers: *servers, data: *data, tuned: *tuned, leads: true}, *clients,
+		err = lead(settings{servers: *servers, data: *data, tuned: *tuned, leads: true}, *clients, *turns,
 			time.Duration(*warmUp*float64(time.Second)), time.Duration(*seconds*float64(time.Second)))
 	}
 	if err != nil {
@@ -47,7 +48,7 @@ func main() {
 }
 
 // lead starts the followers, runs the loads and prints their results.
-func lead(s settings, clients string, warmUp, measured time.Duration) (err error) {
+func lead(s settings, clients string, turns bool, warmUp, measured time.Duration) (err error) {
 	configuration, err := parse(s.servers)
 	if err != nil {
 		return err
@@ -85,11 +86,20 @@ func lead(s settings, clients string, warmUp, measured time.Duration) (err error
 		if err != nil {
 			return err
 		}
+		if !turns {
+			result.Permilles = nil
+		}
 		line, err := json.Marshal(result)
 		if err != nil {
 			return err
 		}
 		fmt.Println(string(line))
+		if !turns {
+			continue
+		}
+		if _, err := os.Stdin.Read(make([]byte, 1)); err != nil {
+			return fmt.Errorf("cannot wait for the next turn: %w", err)
+		}
 	}
 	return nil
 }
