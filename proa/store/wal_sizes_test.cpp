@@ -84,7 +84,7 @@ TEST_F(WalSizes, ShortensSparesWhenSegmentsBecomeSmaller) {
 }
 
 // Given a log that fills five segments between two removals, then it keeps as many for the next
-// time. Once it needs fewer, it deletes the others.
+// time. Once it needs fewer, it keeps three more than it needs.
 TEST_F(WalSizes, AreKeptInTheNumberThatWasNeededLately) {
   constexpr std::uint64_t kBatches = 13;  // in each segment
   segment_bytes_ = WalOptions::kSegmentBytesMin;

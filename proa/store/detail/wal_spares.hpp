@@ -17,10 +17,10 @@ namespace proa::store {
 /// the snapshot lane.
 class SpareSegments {
  public:
-  static constexpr std::size_t kReadyMin = 2;   ///< kept without a need
-  static constexpr std::size_t kReadyMax = 16;  ///< kept if the log needed as many lately
+  static constexpr std::size_t kReadyMin = 2;   ///< kept on a disk with little space
+  static constexpr std::size_t kReadyMax = 16;  ///< kept if the log may need as many
   /// Bytes of one write. A sync of the log may have to wait for it at the disk.
-  static constexpr std::size_t kStepBytes = std::size_t{64} << 10;
+  static constexpr std::size_t kStepBytes = std::size_t{128} << 10;
 
   struct Spare {
     std::string name = {};
