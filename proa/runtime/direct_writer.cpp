@@ -39,6 +39,12 @@ class Copier {
   std::size_t skip_ = 0;
 };
 
+/// Whether O_DIRECT takes the pieces from where they are.
+bool is_aligned(std::span<const ByteView> pieces) {
+  return pieces.size() == 1 &&
+         std::bit_cast<std::uintptr_t>(pieces.front().data()) % DirectWriter::kBlockBytes == 0;
+}
+
 /// Returns 0 or the errno. On a full disk the last block may be written in part; it is written
 /// again, since every write must begin at a block.
 int write_all(int fd, std::uint64_t offset, std::span<const std::byte> bytes, bool& began) {
@@ -66,11 +72,13 @@ std::optional<int> DirectWriter::write(const UniqueFd& file, std::uint64_t offse
   }
   if (impossible_) return std::nullopt;
   std::size_t left = bytes;
-  make_buffer(std::min(left, kBufferBytesMax));
+  const bool needs_copy = !is_aligned(pieces);
+  if (needs_copy) make_buffer(std::min(left, kBufferBytesMax));
   Copier copier(pieces);
   bool began = false;
   while (left > 0) {
-    const ByteView part = copier.fill({buffer_.get(), std::min(left, buffer_bytes_)});
+    ByteView part = pieces.front();
+    if (needs_copy) part = copier.fill({buffer_.get(), std::min(left, buffer_bytes_)});
     const int failed = write_all(fd_.get(), offset, part, began);
     if (failed == EINVAL && !began) {
       impossible_ = true;

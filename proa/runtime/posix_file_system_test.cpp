@@ -144,6 +144,18 @@ TEST_F(PosixFiles, WholeBlocksOfMoreThanOneBufferArriveInOrder) {
   EXPECT_EQ(content_of("a"), text);
 }
 
+TEST_F(PosixFiles, AlignedMemoryIsWrittenFromWhereItIs) {
+  alignas(4096) std::array<char, 4 * 4096> blocks = {};
+  for (std::size_t at = 0; at < blocks.size(); ++at)
+    blocks[at] = static_cast<char>('a' + at / 4096);
+  const std::string_view text{blocks.data(), blocks.size()};
+  const auto file = create("a");
+  ASSERT_TRUE(file->write_at(0, view_of(text)));
+  ASSERT_TRUE(file->write_at(4096, view_of(text.substr(0, 4096))));
+
+  EXPECT_EQ(content_of("a"), std::string(2 * 4096, 'a') + std::string{text.substr(2 * 4096)});
+}
+
 // /dev/null accepts every write but has no O_DIRECT.
 TEST_F(PosixFiles, AFileWithoutDirectWritesTakesWholeBlocks) {
   const auto null = std::move(files_.open("/dev/null", OpenMode::write)).value();

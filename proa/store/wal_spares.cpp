@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::string_view kSuffix = ".spare";
 
-constexpr std::array<std::byte, SpareSegments::kStepBytes> kZeros{};
+/// Aligned, so that a file written past the page cache needs no copy.
+alignas(4096) constexpr std::array<std::byte, SpareSegments::kStepBytes> kZeros{};
 
 std::optional<std::uint64_t> number_of(std::string_view name) {
   if (!name.ends_with(kSuffix)) return std::nullopt;

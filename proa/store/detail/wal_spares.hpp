@@ -20,7 +20,7 @@ class SpareSegments {
   static constexpr std::size_t kReadyMin = 2;   ///< kept on a disk with little space
   static constexpr std::size_t kReadyMax = 16;  ///< kept if the log may need as many
   /// Bytes of one write. A sync of the log may have to wait for it at the disk.
-  static constexpr std::size_t kStepBytes = std::size_t{128} << 10;
+  static constexpr std::size_t kStepBytes = std::size_t{64} << 10;
 
   struct Spare {
     std::string name = {};
