@@ -111,10 +111,10 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
 }
 
 Result<void> wait_until_leading(Raft& raft) {
-  for (int tries = 0; tries < 3000; ++tries) {
+  for (int tries = 0; tries < 600; ++tries) {
     const Status status = raft.status();
     if (status.role == Role::leader && status.commit_index >= LogIndex{2}) return {};
-    std::this_thread::sleep_for(10ms);
+    std::this_thread::sleep_for(50ms);
   }
   return fail(Errc::deadline, "no leadership within 30 s");
 }
@@ -160,6 +160,7 @@ Result<void> run_leader(const Arguments& arguments) {
   const auto nanoseconds = [](double seconds) {
     return Duration{static_cast<std::int64_t>(seconds * 1e9)};
   };
+  std::size_t runs_left = arguments.clients.size();  // the kill follows the last one without a wait
   for (const std::size_t clients : arguments.clients) {
     json::object result =
         measure(leader, meter, *stages,
@@ -175,7 +176,7 @@ Result<void> run_leader(const Arguments& arguments) {
     if (!arguments.takes_turns) result.erase("permilles_us");
     std::printf("%s\n", json::serialize(result).c_str());
     std::fflush(stdout);
-    if (arguments.takes_turns && std::getchar() == EOF) break;
+    if (--runs_left > 0 && arguments.takes_turns && std::getchar() == EOF) break;
   }
   LogIndex acknowledged;  // read on the loop, after the turn of the last answer
   Fn<void()> look = [&] { acknowledged = leader.raft->status().applied_index; };
@@ -220,6 +221,10 @@ int run(Arguments arguments) {
       std::filesystem::path{arguments.data} / ("cluster-load-" + std::to_string(getpid()));
   arguments.data = data.string();
   run_in_child([&] { return fail_with(run_leader(arguments).error()); });
+  // Reading the logs would disturb the last runs of other programs.
+  if (arguments.takes_turns && std::filesystem::exists(arguments.data + kAcknowledged)) {
+    (void)std::getchar();  // the logs are also checked at the end of the input
+  }
   const Result<void> done = check_logs(arguments.data);
   std::error_code ignored;  // leftovers are in the folder that the caller named
   std::filesystem::remove_all(data, ignored);

@@ -20,7 +20,7 @@ namespace proa::bench {
 /// is full, writing continues at its beginning.
 class LogFile {
  public:
-  /// The last three write as the log of Proa does: from huge pages, past the page cache.
+  /// The last three write as Proa writes large batches: from huge pages, past the page cache.
   enum class Content {
     zeros,
     empty,
