@@ -59,6 +59,15 @@ TEST(Fn, CallsSmallAndLargeCallablesAndMoves) {
   EXPECT_EQ(shared.use_count(), 1);
 }
 
+TEST(Fn, KeepsTheStateOfAPlainCallableWhenItIsMoved) {
+  Fn<int()> first = [numbers = std::array<int, 12>{}]() mutable { return ++numbers.back(); };
+  EXPECT_EQ(first(), 1);
+  Fn<int()> second = std::move(first);
+  EXPECT_EQ(second(), 2);
+  first = std::move(second);
+  EXPECT_EQ(first(), 3);
+}
+
 TEST(Checksum, MatchesThePublishedCheckValues) {
   EXPECT_EQ(crc32c(view_of("123456789")), 0xE3069283U);
   EXPECT_EQ(crc32c(view_of("6789"), crc32c(view_of("12345"))), 0xE3069283U);

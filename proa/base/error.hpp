@@ -50,7 +50,7 @@ struct Error {
 };
 
 /// An error before anything happened: the caller may try again.
-inline Error refusal(Errc code, std::string detail) {
+[[gnu::cold]] inline Error refusal(Errc code, std::string detail) {
   return {.code = code, .outcome = Outcome::not_executed, .detail = std::move(detail)};
 }
 

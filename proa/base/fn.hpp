@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstring>
 #include <memory>
 #include <new>
 #include <type_traits>
@@ -58,8 +59,8 @@ class Fn<R(Args...)> {
 
   struct Operations {
     R (*call)(void*, Args&&...);
-    void (*move)(void* from, void* to);
-    void (*destroy)(void*);
+    void (*move)(void* from, void* to);  ///< nullptr: a copy of the bytes does it
+    void (*destroy)(void*);              ///< nullptr: there is nothing to do
   };
 
   template <class F>
@@ -77,12 +78,14 @@ class Fn<R(Args...)> {
   }
 
   template <class F>
-  static void move_target(void* from, void* to) {
-    if constexpr (kFits<F>) {
-      ::new (to) F(std::move(target<F>(from)));
-      target<F>(from).~F();
+  static constexpr decltype(Operations::move) mover() {
+    if constexpr (kFits<F> && !std::is_trivially_copyable_v<F>) {
+      return [](void* from, void* to) {
+        ::new (to) F(std::move(target<F>(from)));
+        target<F>(from).~F();
+      };
     } else {
-      ::new (to) F*(&target<F>(from));
+      return nullptr;
     }
   }
 
@@ -100,21 +103,23 @@ class Fn<R(Args...)> {
       .call = [](void* storage, Args&&... args) -> R {
         return static_cast<R>(target<F>(storage)(std::forward<Args>(args)...));
       },
-      .move = &move_target<F>,
-      .destroy = &destroy_target<F>,
+      .move = mover<F>(),
+      .destroy = kFits<F> && std::is_trivially_destructible_v<F> ? nullptr : &destroy_target<F>,
   };
 
   void take(Fn& other) noexcept {
     if (other.operations_ == nullptr) return;
-    other.operations_->move(other.storage_, storage_);
     operations_ = std::exchange(other.operations_, nullptr);
+    if (operations_->move != nullptr) return operations_->move(other.storage_, storage_);
+    std::memcpy(storage_, other.storage_, kInlineBytes);
   }
 
   void reset() noexcept {
-    if (operations_ != nullptr) std::exchange(operations_, nullptr)->destroy(storage_);
+    const Operations* const before = std::exchange(operations_, nullptr);
+    if (before != nullptr && before->destroy != nullptr) before->destroy(storage_);
   }
 
-  alignas(std::max_align_t) std::byte storage_[kInlineBytes];
+  alignas(std::max_align_t) std::byte storage_[kInlineBytes] = {};
   const Operations* operations_ = nullptr;
 };
 

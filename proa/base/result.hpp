@@ -14,12 +14,13 @@ struct Failure {
   Error error = {};
 };
 
-inline Failure fail(Error error) { return Failure{std::move(error)}; }
-inline Failure fail(Errc code, std::string detail) {
+// `cold`: the compiler keeps the code that makes an error away from the code that usually runs.
+[[gnu::cold]] inline Failure fail(Error error) { return Failure{std::move(error)}; }
+[[gnu::cold]] inline Failure fail(Errc code, std::string detail) {
   return Failure{Error{.code = code, .detail = std::move(detail)}};
 }
 
-inline Failure refused(Errc code, std::string detail) {
+[[gnu::cold]] inline Failure refused(Errc code, std::string detail) {
   return fail(refusal(code, std::move(detail)));
 }
 
@@ -85,7 +86,8 @@ class [[nodiscard]] Result<void> {
  public:
   using value_type = void;
 
-  Result() = default;
+  // With `= default`, `return {}` would fill the space of an Error with zeros.
+  constexpr Result() noexcept : error_(std::nullopt) {}
   Result(Failure failure)  // NOLINT(google-explicit-constructor): `return fail(...);`
       : error_(std::move(failure.error)) {}
 
@@ -107,7 +109,7 @@ class [[nodiscard]] Result<void> {
   }
 
  private:
-  std::optional<Error> error_ = {};
+  std::optional<Error> error_;
 };
 
 }  // namespace proa

@@ -25,7 +25,7 @@ inline bool waits_for_place(const Waiter& waiter) {
 }
 
 /// There must be a caller.
-inline void complete_waiter(Waiter& waiter, Result<Applied> result) {
+inline void complete_waiter(Waiter& waiter, Result<Applied>&& result) {
   PROA_ASSERT(waits(waiter));
   Waiter taken = std::exchange(waiter, std::monostate{});
   if (auto* command = std::get_if<Promise<Applied>>(&taken)) {

@@ -40,7 +40,7 @@ struct Shared {
 };
 
 template <class T>
-void deliver(Executor* where, Fn<void(Result<T>)> callback, Result<T> result) {
+void deliver(Executor* where, Fn<void(Result<T>)> callback, Result<T>&& result) {
   if (where == nullptr) return callback(std::move(result));
   where->post([callback = std::move(callback), result = std::move(result)]() mutable {
     callback(std::move(result));
@@ -87,7 +87,7 @@ class [[nodiscard]] Future {
   using Stage = future_detail::Stage;
   explicit Future(std::shared_ptr<future_detail::Shared<T>> shared) : shared_(std::move(shared)) {}
 
-  void set(Executor* where, Fn<void(Result<T>)> callback) {
+  void set(Executor* where, Fn<void(Result<T>)>&& callback) {
     PROA_ASSERT(shared_ != nullptr);
     const auto shared = std::move(shared_);
     Stage stage = shared->stage.load(std::memory_order_acquire);
@@ -149,7 +149,7 @@ class Promise {
  private:
   using Stage = future_detail::Stage;
 
-  static void deliver(future_detail::Shared<T>& shared, Result<T> result) {
+  static void deliver(future_detail::Shared<T>& shared, Result<T>&& result) {
     future_detail::deliver(shared.where, std::move(shared.callback), std::move(result));
   }
   /// The simulated process has crashed, and its callers with it.

@@ -1,5 +1,5 @@
 #include <algorithm>
-#include <cstring>
+#include <type_traits>
 
 #include "proa/base/detail/byte_order.hpp"
 #include "proa/wire/entry_codec.hpp"
@@ -42,7 +42,14 @@ class UsualForm {
   template <const std::string_view& kName>
   bool key() {
     constexpr std::size_t kSize = kName.size();
-    if (left() <= kSize || std::memcmp(at_, kName.data(), kSize) != 0) return false;
+    // Compares two words that overlap: g++ does not inline memcmp in a branch it considers rare.
+    using Word = std::conditional_t<(kSize < 8), std::uint32_t, std::uint64_t>;
+    static_assert(sizeof(Word) <= kSize && kSize <= 2 * sizeof(Word));
+    const auto same_at = [this](std::size_t offset) {
+      const std::byte* const name = view_of(kName).data();
+      return from_big_endian<Word>(at_ + offset) == from_big_endian<Word>(name + offset);
+    };
+    if (left() <= kSize || !same_at(0) || !same_at(kSize - sizeof(Word))) return false;
     at_ += kSize;
     return true;
   }
@@ -126,7 +133,7 @@ bool read_field(MsgpackReader& in, std::string_view name, Entry& entry) {
   return true;
 }
 
-bool read_any_form(MsgpackReader& in, Entry& entry) {
+[[gnu::noinline]] bool read_any_form(MsgpackReader& in, Entry& entry) {
   static constexpr std::string_view kDeclared[] = {"Index", "Term",       "Type",
                                                    "Data",  "Extensions", "AppendedAt"};
   if (!in.rest().empty() && in.rest()[0] == std::byte{0xc0}) return in.malformed("a nil entry");
@@ -147,7 +154,7 @@ Failure not_consecutive(const Entry& before, const Entry& entry) {
 
 }  // namespace
 
-bool read_entry(MsgpackReader& in, std::vector<Entry>& entries) {
+[[gnu::flatten]] bool read_entry(MsgpackReader& in, std::vector<Entry>& entries) {
   UsualForm usual{in.rest()};
   if (usual.read()) {
     entries.push_back(usual.entry());
