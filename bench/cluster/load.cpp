@@ -38,14 +38,14 @@ struct Local {
   std::uint64_t commits = 0;
   std::uint64_t errors = 0;
 
-  void count(const Run& run, Instant began, bool done) {
+  void count(const Run& run, Duration took, bool done) {
     if (run.phase.load(std::memory_order_relaxed) != Phase::measured) return;
     if (!done) {
       ++errors;
       return;
     }
     ++commits;
-    latency.record(run.runtime.now() - began);
+    latency.record(took);
   }
 
   void add_to(LoadResult& result) const {
@@ -62,12 +62,12 @@ void leave(Run& run, std::size_t clients) {
 }
 
 /// Proposers::loop: the callback of one command proposes the next.
-void propose_on_loop(Run& run, Local& local) {
-  const Instant began = run.runtime.now();
+void propose_on_loop(Run& run, Local& local, Instant began) {
   run.raft.apply(run.command).then([&run, &local, began](const Result<Applied>& applied) {
-    local.count(run, began, applied.has_value());
+    const Instant now = run.runtime.now();
+    local.count(run, now - began, applied.has_value());
     if (run.phase.load(std::memory_order_relaxed) == Phase::over) return leave(run, 1);
-    propose_on_loop(run, local);
+    propose_on_loop(run, local, now);
   });
 }
 
@@ -105,7 +105,7 @@ void propose_from_thread(Run& run, Local& local) {
     for (const std::size_t client : ready) {
       began[client] = run.runtime.now();
       run.raft.apply(run.command).then([&, client](const Result<Applied>& applied) {
-        local.count(run, began[client], applied.has_value());
+        local.count(run, run.runtime.now() - began[client], applied.has_value());
         hand_back.add(client);
       });
     }
@@ -126,7 +126,8 @@ void propose_and_wait(Run& run) {
   Local local;
   while (run.phase != Phase::over) {
     const Instant began = run.runtime.now();
-    local.count(run, began, run.raft.apply(run.command).get().has_value());
+    const bool done = run.raft.apply(run.command).get().has_value();
+    local.count(run, run.runtime.now() - began, done);
   }
   const std::lock_guard lock(run.mutex);
   local.add_to(run.result);
@@ -141,7 +142,7 @@ std::vector<std::thread> start_clients(Run& run, Local& local) {
     case Proposers::loop:
       run.runtime.loop().post([&run, &local] {
         for (std::size_t i = 0; i < run.options.clients; ++i)
-          propose_on_loop(run, local);
+          propose_on_loop(run, local, run.runtime.now());
       });
       break;
     case Proposers::thread:
