@@ -124,7 +124,9 @@ bool LanePool::run_short_tasks() {
     }
     this_lane_thread = nullptr;
     if (!takeover_->end_task()) return false;
-    if (lane->lane == Lane::fsm && !ready_short_.empty()) turns_of_answers_ = kTurnsOfAnswers + 1;
+    if (ready_short_.empty()) break;
+    if (lane->lane == Lane::log && loop_.has_work()) break;  // the acknowledgement leaves first
+    if (lane->lane == Lane::fsm) turns_of_answers_ = kTurnsOfAnswers + 1;
   }
   return true;
 }

@@ -190,6 +190,26 @@ TEST_F(Lanes, AShortWriteWaitsUntilTheAnswersOfTheCallBeforeItHaveLeft) {
   EXPECT_LT(turns_before_write, 10) << "it does not wait for all work";
 }
 
+TEST_F(Lanes, TheEndOfAShortWriteIsHandledBeforeTheCallBehindIt) {
+  Pairs quick(*runtime_, *fsm_);  // meanwhile the loop gets its substitute
+  on_loop([&] { quick.give(); });
+  quick.done.get_future().wait();
+
+  // On a busy machine the substitute may take the loop over, and the tasks go to threads.
+  bool was_handled = false;
+  for (int attempt = 0; attempt < 100 && !was_handled; ++attempt) {
+    const auto handled = std::make_shared<std::atomic<bool>>(false);
+    const auto seen = std::make_shared<std::promise<bool>>();
+    on_loop([&] {
+      const std::thread::id loop = std::this_thread::get_id();
+      log_->post_short([this, handled] { runtime_->loop().post([handled] { *handled = true; }); });
+      fsm_->post_short([=] { seen->set_value(*handled && std::this_thread::get_id() == loop); });
+    });
+    was_handled = seen->get_future().get();
+  }
+  EXPECT_TRUE(was_handled);
+}
+
 TEST_F(Lanes, DestroyingALaneRunsItsShortTasks) {
   bool ran = false;
   on_loop([&] {

@@ -53,9 +53,10 @@ class LanePool {
   /// If called by a task of this pool, keeps `task` until that one ends and returns true.
   bool defer_to_task_end(Fn<void()>& task);
 
-  /// On the loop between two turns: runs the short tasks that were posted in the last one. A write
-  /// behind a call of the state machine waits for a few turns while the loop has work. False: one
-  /// task lasted so long that another thread runs the loop now.
+  /// On the loop between two turns: runs the short tasks that were posted in the last one. While
+  /// the loop has work, a call of the state machine behind a write waits for one turn, and a write
+  /// behind such a call for a few. False: one task lasted so long that another thread runs the loop
+  /// now.
   [[nodiscard]] bool run_short_tasks();
 
  private:
