@@ -227,13 +227,21 @@ void Driver::measure_turn() {
   if (silence) parts_.config.metrics->add_time(metric::kLastContact, *silence);
 }
 
-/// The order matters. Callers of the log cache need the appended entries. Messages leave before the
-/// write, because they need nothing that is not durable yet. A leader's callers wait for committed
-/// entries to be applied; of a follower, the leader waits for the write.
+/// The order matters. Callers of the log cache need the appended entries. No message depends on
+/// this turn's write, so messages leave before a write that may block the loop. A leader's large
+/// write blocks nothing and begins first. A leader's callers wait for committed entries to be
+/// applied; of a follower, the leader waits for the write.
 void Driver::carry_out(core::Effects& effects) {
   if (forwarders_) forwarders_->commands.follow(view_, applier_.started());
   append(effects.appended);
   if (effects.lost_leadership) on_lost_leadership(effects.cannot_apply);
+  if (effects.write) {
+    std::optional<EntryView> entries = log_cache_.view(effects.write->append);
+    PROA_ASSERT(entries.has_value());
+    snapshot_taker_.on_appended(entries->encoded_bytes());
+    writer_.add(*std::move(effects.write), *std::move(entries), core_.leads());
+  }
+  writer_.start_if_large();
 
   for (core::Send& message : effects.send_now)
     send(std::move(message));
@@ -245,12 +253,6 @@ void Driver::carry_out(core::Effects& effects) {
   }
   parts_.transport->flush();
 
-  if (effects.write) {
-    std::optional<EntryView> entries = log_cache_.view(effects.write->append);
-    PROA_ASSERT(entries.has_value());
-    snapshot_taker_.on_appended(entries->encoded_bytes());
-    writer_.add(*std::move(effects.write), *std::move(entries), core_.leads());
-  }
   if (effects.apply) applier_.add(*effects.apply);
   if (core_.leads()) apply_next();
   writer_.start_next();

@@ -32,6 +32,8 @@ struct LogWriter::Job {
     return batch.truncate_from || batch.restart_after || !batch.entries.empty();
   }
 
+  bool is_large() const { return leads && batch.entries.encoded_bytes() >= kLargeWriteMin; }
+
   /// On the log lane.
   void carry_out() {
     const Instant start = parts->runtime->now();
@@ -91,13 +93,17 @@ void LogWriter::start_next() {
   run(std::move(job));
 }
 
+void LogWriter::start_if_large() {
+  if (!waiting_.empty() && waiting_.front()->is_large()) start_next();
+}
+
 void LogWriter::run(std::shared_ptr<Job> job) {
   job->begins_log = job->changes_log() && std::exchange(log_is_untouched_, false);
   job->begun = parts_->runtime->now();
   const std::size_t bytes = job->batch.entries.encoded_bytes();
   if (core::kWriteBytesPerLimit <= bytes) around_.turn.step(core::LargeWriteBegun{bytes});
+  const bool is_short = !job->is_large() && parts_->logs->ready_for(bytes);
   Fn<void()> task = lifetime_.task<&LogWriter::finished>(this, std::move(job));
-  const bool is_short = parts_->logs->ready_for(bytes);
   is_short ? around_.log_lane.post_short(std::move(task)) : around_.log_lane.post(std::move(task));
 }
 

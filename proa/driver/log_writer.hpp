@@ -30,6 +30,10 @@ struct DiskParts {
 /// writes nothing more. Threads: the loop.
 class LogWriter {
  public:
+  /// From this size on, sending a leader's entries takes longer than waking another thread. So that
+  /// thread writes them meanwhile.
+  static constexpr std::size_t kLargeWriteMin = std::size_t{32} << 10;
+
   /// All of these must outlive the writer.
   struct Surroundings {
     LaneExecutor& log_lane;
@@ -42,6 +46,8 @@ class LogWriter {
   void add(core::Write write, EntryView entries, bool leads);
   /// Starts the next write if one waits and none is running. The write may run inline.
   void start_next();
+  /// The same, but only a large write of a leader, which never runs inline.
+  void start_if_large();
   /// Removes the log up to `last_removed`, then prepares the freed segments for later writes.
   void truncate_prefix(LogIndex last_removed);
   void reload(const ReloadableConfig& config) {
