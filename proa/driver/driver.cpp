@@ -477,6 +477,7 @@ ResourceUse Driver::resource_use() const {
           .inbox_calls = inbox.calls,
           .open_waiters = callers_.entries().size(),
           .open_rounds = proposer_.open_rounds(),
+          .splits_rounds = proposer_.splits_rounds(),
           .open_calls = callers_.open_calls(),
           .running_queries = queries_.running(),
           .applied_waits = callers_.applied_waits(),

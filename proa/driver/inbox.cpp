@@ -1,5 +1,6 @@
 #include "proa/driver/inbox.hpp"
 
+#include <iterator>
 #include <utility>
 
 namespace proa::driver {
@@ -69,7 +70,8 @@ Inbox::Pushed Inbox::push(Call&& call) {
   });
 }
 
-std::size_t Inbox::take_proposals(std::size_t count_min, std::vector<Proposal>& into) {
+std::size_t Inbox::take_proposals(std::size_t count_min, std::vector<Proposal>& into,
+                                  std::size_t count_max) {
   PROA_ASSERT(into.empty());
   return state_.with([&](State& state) {
     state.wake_at = count_min;
@@ -78,7 +80,13 @@ std::size_t Inbox::take_proposals(std::size_t count_min, std::vector<Proposal>& 
     into.swap(state.proposals);
     state.proposal_bytes = 0;
     state.wake_at = 1;
-    return std::size_t{0};
+    if (into.size() <= count_max) return std::size_t{0};
+    const auto left = into.begin() + static_cast<std::ptrdiff_t>(count_max);
+    state.proposals.assign(std::move_iterator{left}, std::move_iterator{into.end()});
+    into.erase(left, into.end());
+    for (const Proposal& proposal : state.proposals)
+      state.proposal_bytes += proposal.bytes();
+    return state.proposals.size();
   });
 }
 

@@ -51,6 +51,20 @@ TEST(InboxOfANode, WakesTheLoopWhenEnoughProposalsWait) {
   EXPECT_EQ(take(inbox, 3), 3U);
 }
 
+TEST(InboxOfANode, KeepsTheNewestProposalsBeyondARound) {
+  Inbox inbox{{}};
+  for (const std::size_t bytes : {1U, 2U, 3U, 4U})
+    inbox.push(of_bytes(bytes));
+  std::vector<Proposal> taken;
+  EXPECT_EQ(inbox.take_proposals(1, taken, 2), 2U);
+  ASSERT_EQ(taken.size(), 2U);
+  EXPECT_EQ(taken.back().bytes(), 2U);
+  EXPECT_EQ(inbox.held().bytes, 7U);
+  taken.clear();
+  EXPECT_EQ(inbox.take_proposals(1, taken, 2), 0U);
+  EXPECT_EQ(taken.at(0).bytes(), 3U);
+}
+
 TEST(InboxOfANode, RefusesProposalsBeyondTheirNumber) {
   Inbox inbox{{.proposals = 2}};
   inbox.push(of_bytes(1));

@@ -4,9 +4,14 @@
 
 namespace proa::driver {
 
+/// A second round waits for a third of the load, so that it is worth its syncs.
 std::size_t ProposalBatcher::proposals_min(Instant now) const {
-  if (!uncommitted_.empty()) return kNoRound;
-  return expected_ > 0 && now < pause_ends_ ? expected_ : 1;
+  if (uncommitted_.empty()) return expected_ > 0 && now < pause_ends_ ? expected_ : 1;
+  return uncommitted_.size() == 1 && splitting_.splits() ? splitting_.load() / 3 : kNoRound;
+}
+
+std::size_t ProposalBatcher::proposals_max() const {
+  return splitting_.splits() ? (splitting_.load() + 1) / 2 : SIZE_MAX;
 }
 
 Instant ProposalBatcher::pause() {
@@ -14,37 +19,47 @@ Instant ProposalBatcher::pause() {
   return pause_ends_;
 }
 
+void ProposalBatcher::on_waiting(std::size_t proposals) {
+  for (const Round& round : uncommitted_)
+    proposals += round.commands;
+  splitting_.on_open(proposals);
+}
+
 void ProposalBatcher::on_round(Instant now, std::size_t commands, LogIndex last) {
   end_pause(commands);
   uncommitted_.push_back({.began = now, .commands = commands, .last = last});
 }
 
-void ProposalBatcher::on_committed(Instant now, LogIndex commit_index) {
+void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size_t waiting) {
   std::size_t committed = 0;
   while (!uncommitted_.empty() && uncommitted_.front().last <= commit_index) {
     const Round& round = uncommitted_.front();
     round_time_ =
         round_time_ == Duration{} ? now - round.began : (round_time_ * 7 + (now - round.began)) / 8;
     committed += round.commands;
+    splitting_.on_committed({.began = round.began, .commands = round.commands}, now);
     uncommitted_.pop_front();
   }
-  if (committed > 1) begin_pause(now, committed);
+  if (committed <= 1 || !uncommitted_.empty()) return;
+  begin_pause(now, std::min(committed + waiting, proposals_max()));
 }
 
 void ProposalBatcher::on_lost_leadership() {
   uncommitted_.clear();
+  splitting_ = {};
   expected_ = 0;
   pause_ends_ = Instant::never();
 }
 
-void ProposalBatcher::begin_pause(Instant now, std::size_t committed) {
+void ProposalBatcher::begin_pause(Instant now, std::size_t expected) {
   if (rounds_without_pause_ > 0) {
     --rounds_without_pause_;
     return;
   }
   paused_ = false;
-  expected_ = committed;
-  pause_ends_ = now + std::min(kPauseMax, round_time_ / 4);
+  expected_ = expected;
+  const Duration to_send = kPausePerCommand * static_cast<Duration::rep>(expected);
+  pause_ends_ = now + std::min({kPauseToWake + to_send, round_time_ / 2, kPauseMax});
 }
 
 void ProposalBatcher::end_pause(std::size_t commands) {

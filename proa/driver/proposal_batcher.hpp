@@ -5,29 +5,40 @@
 
 #include "proa/base/ids.hpp"
 #include "proa/base/time.hpp"
+#include "proa/driver/round_splitting.hpp"
 
 namespace proa::driver {
 
-/// Decides when a leader takes waiting proposals from the inbox. At most one round is uncommitted;
-/// proposals that come meanwhile form the next round. After a round of several commands, the next
-/// one waits a short time for as many proposals, because their callers often send again at once.
-/// Without that pause, callers on other threads would fall into two alternating half-size rounds.
-/// Threads: the loop.
+/// Decides when a leader takes waiting proposals from the inbox. One round is uncommitted, or two
+/// with RoundSplitting; proposals that come meanwhile form the next round. After a round of several
+/// commands, the next one waits a short time for as many new proposals, because their callers often
+/// send again at once. Without that pause, callers on other threads would fall into two alternating
+/// half-size rounds. Threads: the loop.
 class ProposalBatcher {
  public:
   static constexpr std::size_t kNoRound = SIZE_MAX;
-  static constexpr Duration kPauseMax = std::chrono::microseconds{150};
+  /// A pause lasts until the callers have woken and sent, but at most half as long as a round.
+  static constexpr Duration kPauseToWake = std::chrono::microseconds{150};
+  static constexpr Duration kPausePerCommand = std::chrono::microseconds{2};
+  static constexpr Duration kPauseMax = std::chrono::milliseconds{2};
   static constexpr unsigned kMissesMax = 4;  ///< pauses in a row that ended with too few proposals
   static constexpr unsigned kRoundsWithoutPause = 256;  ///< after that many misses
 
   /// The number of waiting proposals that a round needs; kNoRound: none may begin.
   std::size_t proposals_min(Instant now) const;
-  /// Fewer proposals wait. Returns the time when proposals_min() falls to 1.
+  /// The number of proposals that a round takes at most.
+  std::size_t proposals_max() const;
+  /// Fewer proposals wait. Returns the time when proposals_min() falls to 1; never while a
+  /// round is uncommitted.
   Instant pause();
 
+  /// So many proposals are in no round yet.
+  void on_waiting(std::size_t proposals);
   void on_round(Instant now, std::size_t commands, LogIndex last);
-  void on_committed(Instant now, LogIndex commit_index);
+  /// `waiting`: the proposals in the inbox.
+  void on_committed(Instant now, LogIndex commit_index, std::size_t waiting = 0);
   void on_lost_leadership();
+  bool splits() const { return splitting_.splits(); }
   std::size_t open() const { return uncommitted_.size(); }
 
  private:
@@ -36,10 +47,11 @@ class ProposalBatcher {
     std::size_t commands = 0;
     LogIndex last = {};
   };
-  void begin_pause(Instant now, std::size_t committed);
+  void begin_pause(Instant now, std::size_t expected);
   void end_pause(std::size_t commands);
 
   std::deque<Round> uncommitted_;
+  RoundSplitting splitting_;
   Duration round_time_ = {};  ///< moving average
   std::size_t expected_ = 0;  ///< commands that the pause waits for; 0: there is no pause
   Instant pause_ends_ = Instant::never();

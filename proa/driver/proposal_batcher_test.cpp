@@ -34,13 +34,26 @@ TEST_F(RoundsOfALeader, AreOneAtATime) {
 TEST_F(RoundsOfALeader, WaitAShortTimeForAsManyCommandsAsTheLastRoundHad) {
   round(5, 2ms);
   EXPECT_EQ(batcher.proposals_min(now), 5U);
-  EXPECT_EQ(batcher.pause(), now + ProposalBatcher::kPauseMax);
-  EXPECT_EQ(batcher.proposals_min(now + ProposalBatcher::kPauseMax), 1U);
+  EXPECT_EQ(batcher.pause(), now + 160us);
+  EXPECT_EQ(batcher.proposals_min(now + 160us), 1U);
 }
 
-TEST_F(RoundsOfALeader, PauseForNoMoreThanAQuarterOfARound) {
+// Otherwise two groups of callers would take turns for good.
+TEST_F(RoundsOfALeader, WaitForThemBeyondTheProposalsThatWaitAlready) {
+  batcher.on_round(now, 100, {100});
+  batcher.on_committed(now + 2ms, {100}, 156);
+  EXPECT_EQ(batcher.proposals_min(now + 2ms), 256U);
+  EXPECT_EQ(batcher.pause(), now + 2ms + 662us);
+}
+
+TEST_F(RoundsOfALeader, PauseForNoMoreThanHalfARound) {
   round(5, 80us);
-  EXPECT_EQ(batcher.pause(), now + 20us);
+  EXPECT_EQ(batcher.pause(), now + 40us);
+}
+
+TEST_F(RoundsOfALeader, PauseOnlyShortlyAfterAVeryLargeRound) {
+  round(50'000, 1s);
+  EXPECT_EQ(batcher.pause(), now + ProposalBatcher::kPauseMax);
 }
 
 TEST_F(RoundsOfALeader, DoNotWaitAfterASingleCommand) {
@@ -63,6 +76,26 @@ TEST_F(RoundsOfALeader, StopPausingForAWhileAfterRepeatedMisses) {
   }
   EXPECT_GE(without, ProposalBatcher::kRoundsWithoutPause / 2);
   EXPECT_LE(without, ProposalBatcher::kRoundsWithoutPause);
+}
+
+TEST_F(RoundsOfALeader, AreTwoWithHalfOfTheCommandsEachWhileTheyAreSplit) {
+  batcher.on_waiting(900);
+  EXPECT_EQ(batcher.proposals_max(), SIZE_MAX);
+  for (unsigned i = 0; i < RoundSplitting::kPeriodRounds; ++i)
+    round(900);
+  EXPECT_EQ(batcher.proposals_max(), 450U);
+  EXPECT_EQ(batcher.proposals_min(now), 450U) << "the pause";
+
+  batcher.on_round(now, 450, last + 450);
+  EXPECT_EQ(batcher.proposals_min(now), 300U);
+  batcher.on_round(now, 450, last + 900);
+  EXPECT_EQ(batcher.proposals_min(now), ProposalBatcher::kNoRound);
+  batcher.on_committed(now, last + 450);
+  EXPECT_EQ(batcher.proposals_min(now), 300U);
+  EXPECT_EQ(batcher.pause(), Instant::never()) << "the next commit ends this wait";
+
+  batcher.on_lost_leadership();
+  EXPECT_EQ(batcher.proposals_max(), SIZE_MAX);
 }
 
 TEST_F(RoundsOfALeader, StartAfreshWhenLeadershipIsLost) {

@@ -1,6 +1,7 @@
 #include "proa/driver/proposer.hpp"
 
 #include <iterator>
+#include <span>
 #include <utility>
 
 #include "proa/base/assert.hpp"
@@ -16,9 +17,15 @@ Proposer::Proposer(ProposerParts parts, Surroundings around)
       pause_(parts_.runtime, [this] { around_.turn.request_turn(); }) {}
 
 void Proposer::propose(Instant now) {
-  batcher_.on_committed(now, around_.core.commit_index());
+  if (batcher_.open() > 0) {
+    batcher_.on_committed(now, around_.core.commit_index(), parts_.inbox->held().proposals);
+  }
   const std::size_t wanted = around_.core.leads() ? proposals_min(now) : 1;
-  report_waiting(parts_.inbox->take_proposals(wanted, submitted_));
+  const std::size_t left =
+      parts_.inbox->take_proposals(wanted, submitted_, batcher_.proposals_max());
+  report_waiting(left);
+  batcher_.on_waiting(submitted_.size() + left);
+  if (left > 0 && !submitted_.empty()) around_.turn.request_turn();
   taken_at_ = now;
   const bool may_begin_round = wanted != ProposalBatcher::kNoRound;
   if (around_.forwarder != nullptr && may_begin_round) around_.forwarder->route(submitted_);
@@ -72,13 +79,13 @@ Proposal* Proposer::submitted(core::ProposalId id) {
 
 EntryView Proposer::encode(const core::OwnEntries& own) {
   const WallTime appended_at = parts_.runtime->wall_clock();
-  std::vector<NewEntry> entries(own.count);
+  const std::size_t first = encoded_.size();
+  encoded_.resize(first + own.count,
+                  {.term = own.term, .kind = own.kind, .appended_at = appended_at});
+  const std::span<NewEntry> entries = std::span{encoded_}.subspan(first);
   for (std::uint32_t position = 0; position < own.count; ++position) {
     NewEntry& entry = entries[position];
     entry.index = own.first + position;
-    entry.term = own.term;
-    entry.kind = own.kind;
-    entry.appended_at = appended_at;
     const core::ProposalId id{own.first_proposal.value + position};
     if (Proposal* proposal = submitted(id)) {
       entry.data = std::move(proposal->data);

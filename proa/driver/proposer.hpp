@@ -48,7 +48,10 @@ class Proposer {
   /// The core has refused proposals. False: the ids are not those of proposals.
   bool refuse(const core::Completion& completion);
   /// The core has appended or refused every proposal of this turn.
-  void end_turn() { submitted_.clear(); }
+  void end_turn() {
+    submitted_.clear();
+    encoded_.clear();
+  }
   void on_lost_leadership() {
     batcher_.on_lost_leadership();
     times_.drop();
@@ -57,6 +60,7 @@ class Proposer {
   void stop(const Error& why);
 
   std::size_t open_rounds() const { return batcher_.open(); }
+  bool splits_rounds() const { return batcher_.splits(); }
   RoundTimes& times() { return times_; }
 
  private:
@@ -73,6 +77,7 @@ class Proposer {
   RoundTimes times_;
   DeadlineTimer pause_;
   std::vector<Proposal> submitted_;  ///< given to the core in this turn, in the order of their ids
+  std::vector<NewEntry> encoded_;    ///< in this turn; their commands are freed after the sends
   core::ProposalId first_submitted_ = {};
   std::size_t appended_ = 0;                 ///< proposals, in this turn
   Instant taken_at_ = {};                    ///< when submitted_ left the inbox

@@ -14,7 +14,8 @@ struct ResourceUse {
   // Taken from the inbox.
   std::size_t open_waiters = 0;  ///< PendingEntries::size()
   std::size_t open_rounds = 0;   ///< uncommitted rounds of proposals
-  std::size_t open_calls = 0;    ///< with queries
+  bool splits_rounds = false;
+  std::size_t open_calls = 0;  ///< with queries
   std::size_t running_queries = 0;
   std::size_t applied_waits = 0;
   std::size_t leader_waits = 0;

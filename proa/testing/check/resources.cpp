@@ -75,7 +75,7 @@ std::optional<std::string> beyond_limits(const driver::ResourceUse& held, const 
       Limited{"calls in the inbox", held.inbox_calls, calls_max(config)},
       Limited{"entries that are taken up and not answered", held.open_waiters,
               with_a_round(config.inbox_requests_max) + driver::kChangesInLogMax},
-      Limited{"rounds that are not committed", held.open_rounds, 1},
+      Limited{"rounds that are not committed", held.open_rounds, held.splits_rounds ? 2U : 1U},
       Limited{"open calls", held.open_calls, driver::kOpenCallsMax + 1},
       Limited{"queries with the state machine", held.running_queries, driver::Queries::kBatchMax},
       Limited{"callers that wait for an index", held.applied_waits, 2 * driver::kOpenCallsMax},

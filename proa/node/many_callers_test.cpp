@@ -1,0 +1,113 @@
+#include <algorithm>
+
+#include "proa/base/detail/recorded_metrics_test.hpp"
+#include "proa/driver/round_splitting.hpp"
+#include "proa/node/detail/cluster_fixture_test.hpp"
+
+namespace proa {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// So many callers that the leader tries to split their commands into two rounds. Each caller
+/// proposes its next command when the last one has completed.
+struct ManyCallers : SimulatedServers {
+  static constexpr std::size_t kCallers = driver::RoundSplitting::kCommandsMin;
+
+  void start(Duration sync) {
+    found({.adjust = [&](testing::SimClusterOptions& options) {
+      options.config.metrics = metrics;
+      options.config.snapshot_threshold = UINT32_MAX;
+      options.segment_bytes = std::uint64_t{1} << 20;
+      options.disk.sync_min = options.disk.sync_max = sync;
+    }});
+    leader = wait_for_leader();
+    for (std::size_t caller = 0; caller < kCallers; ++caller)
+      propose();
+  }
+  void propose() {
+    ++open;
+    raft(leader).apply(bytes_of(std::int64_t{1})).then([this](const Result<Applied>& applied) {
+      --open;
+      if (!applied) return;
+      EXPECT_EQ(std::any_cast<std::int64_t>(applied->response), ++acknowledged);
+      if (!stopped) propose();
+    });
+  }
+  void run_until_two_rounds_are_open() {
+    ASSERT_TRUE(run_until([this] {
+      const Status now = status(leader);
+      return metrics->last(round_entries) == kCallers / 2 &&
+             now.last_log.index == now.commit_index + kCallers;
+    }));
+  }
+  void TearDown() override {
+    stopped = true;
+    EXPECT_TRUE(run_until([this] { return open == 0; }));
+    SimulatedServers::TearDown();
+  }
+
+  const std::string round_entries{std::string_view{metric::kRoundEntries}};
+  std::shared_ptr<RecordedMetrics> metrics = std::make_shared<RecordedMetrics>();
+  std::size_t leader = 0;
+  std::size_t open = 0;
+  std::int64_t acknowledged = 0;
+  bool stopped = false;
+};
+INSTANTIATE_TEST_SUITE_P(Seeds, ManyCallers, ::testing::Values(1, 2, 3));
+
+TEST_P(ManyCallers, AreAllAnsweredWhenTheLoadEndsWhileRoundsAreSplit) {
+  start(100us);
+  run_until_two_rounds_are_open();
+  stopped = true;
+  ASSERT_TRUE(run_until([this] { return open == 0; }, 50ms));
+  add(leader, 1);
+  EXPECT_EQ(total(leader), acknowledged + 1);
+}
+
+TEST_P(ManyCallers, LoseNoAcknowledgedCommandWithTheLeaderOfTwoRounds) {
+  start(100us);
+  run_until_two_rounds_are_open();
+  cut_off(leader);
+  ASSERT_TRUE(run_until([this] { return open == 0 && cluster->leader() != leader; }));
+  const std::size_t next_leader = wait_for_leader();
+  add(next_leader, 1);
+  EXPECT_GT(total(next_leader), acknowledged);
+  cluster->heal_links();
+  EXPECT_TRUE(run_until([&] { return total(leader) == total(next_leader); }));
+}
+
+TEST_P(ManyCallers, AreAllAnsweredWhenTheLeaderOfTwoRoundsHandsOver) {
+  start(100us);
+  run_until_two_rounds_are_open();
+  ASSERT_TRUE(await(raft(leader).leadership_transfer()));
+  ASSERT_TRUE(run_until([this] { return open == 0; }));
+  const std::size_t next_leader = wait_for_leader();
+  EXPECT_NE(next_leader, leader);
+  add(next_leader, 1);
+  EXPECT_GT(total(next_leader), acknowledged);
+}
+
+TEST_P(ManyCallers, GoOnWhileAServerIsRemovedBetweenTwoRounds) {
+  start(100us);
+  run_until_two_rounds_are_open();
+  ASSERT_TRUE(await(raft(leader).remove_server(server(follower(leader)).id, {})));
+  const std::int64_t more = acknowledged + 4 * std::int64_t{kCallers};
+  EXPECT_TRUE(run_until([&] { return acknowledged > more; }));
+  EXPECT_EQ(open, kCallers);
+}
+
+// Two rounds take twice as long as one if the syncs take all the time.
+TEST_P(ManyCallers, ShareOneRoundAgainAfterATrialOnSlowDisks) {
+  start(10ms);
+  run_until_two_rounds_are_open();
+  const std::int64_t period = driver::RoundSplitting::kPeriodRounds * kCallers;
+  const std::int64_t before = acknowledged;
+  ASSERT_TRUE(run_until([&] { return acknowledged > before + 2 * period; }));
+  metrics->forget();
+  ASSERT_TRUE(run_until([&] { return acknowledged > before + 3 * period; }));
+  EXPECT_EQ(std::ranges::min(metrics->values(round_entries)), kCallers);
+}
+
+}  // namespace
+}  // namespace proa
