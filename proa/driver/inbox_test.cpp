@@ -111,6 +111,7 @@ TEST(InboxOfANode, HasALimitForEachKindOfCall) {
   EXPECT_EQ(inbox.push(Call{ReloadCall{}}), Pushed::taken);
   std::vector<Call> calls = inbox.take_calls();
   ASSERT_EQ(calls.size(), 2U);
+  // NOLINTNEXTLINE(bugprone-use-after-move): a refused argument is not moved from
   EXPECT_EQ(inbox.push(std::move(second)), Pushed::wake_loop);
   finish(std::move(calls.front()));
   finish(std::move(inbox.take_calls().front()));

@@ -37,7 +37,7 @@ struct ManyCallers : SimulatedServers {
   void run_until_two_rounds_are_open() {
     ASSERT_TRUE(run_until([this] {
       const Status now = status(leader);
-      return metrics->last(round_entries) == kCallers / 2 &&
+      return 2 * metrics->last(round_entries) == kCallers &&
              now.last_log.index == now.commit_index + kCallers;
     }));
   }
