@@ -80,6 +80,7 @@ Instant Consensus::deadline() const {
     earliest = std::min({earliest, peer.heartbeat_at, peer.idle_append_at});
     if (peer.backoff_until) earliest = std::min(earliest, *peer.backoff_until);
   }
+  if (leader->has_unasked_voters) earliest = std::min(earliest, leader->quick_round_until);
   if (leader->transfer) earliest = std::min(earliest, leader->transfer->deadline);
   return earliest;
 }
@@ -126,6 +127,7 @@ void Consensus::reload(Instant now, const ReloadableConfig& config) {
 
 void Consensus::on(Instant now, const DeadlineReached&) {
   if (Leader* leader = leading()) {
+    check_read_round(now, *leader);
     check_peer_timers(now, *leader);
     check_transfer(now, *leader);
     check_quorum(now, *leader);

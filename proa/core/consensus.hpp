@@ -197,6 +197,8 @@ class Consensus {
   ReadRound confirmed_round(const Leader& leader) const;
   void confirm_reads();
   void start_read_round(Instant now, Leader& leader);
+  void ask_last_majority(Instant now, Leader& leader);
+  void check_read_round(Instant now, Leader& leader);
 
   // membership.cpp: changes of the configuration
   void on(Instant now, const ChangeRequested& requested);

@@ -1,5 +1,6 @@
 #include "proa/base/assert.hpp"
 #include "proa/core/consensus.hpp"
+#include "proa/core/limits.hpp"
 
 namespace proa::core {
 
@@ -40,12 +41,44 @@ void Consensus::confirm_reads() {
 /// heartbeats carry the newest round too, so a lost one only delays the reads.
 void Consensus::start_read_round(Instant now, Leader& leader) {
   const bool is_unanswered = confirmed_round(leader) < leader.heartbeat_round;
-  if (leader.reads.empty() || is_unanswered) return;
+  if (is_unanswered) return;
+  leader.has_unasked_voters = false;
+  if (leader.reads.empty()) return;
   if (leader.reads.newest() <= leader.heartbeat_round) return;  // answered: waits for a commit
-  for (Progress& peer : leader.peers) {
-    if (peer.has_vote()) send_heartbeat(now, leader, peer);
+  leader.has_unasked_voters = now < leader.quick_round_until;
+  if (leader.has_unasked_voters) {
+    ask_last_majority(now, leader);
+  } else {
+    for (Progress& peer : leader.peers) {
+      if (peer.has_vote()) send_heartbeat(now, leader, peer);
+    }
   }
   leader.heartbeat_round = leader.reads.newest();
+  leader.quick_round_until = now + kQuickReadRound;
+}
+
+/// Under a steady load of reads, the replies beyond a majority cost time and confirm nothing. So
+/// this asks only voters that answered the last round, and no more than a majority needs.
+void Consensus::ask_last_majority(Instant now, Leader& leader) {
+  const Quorum voters = quorum(leader);
+  std::size_t asked = voters.self_votes ? 1 : 0;
+  for (Progress& peer : leader.peers) {
+    if (asked == voters.voters_min) return;
+    if (!peer.has_vote() || peer.acknowledged_round < leader.heartbeat_round) continue;
+    send_heartbeat(now, leader, peer);
+    ++asked;
+  }
+}
+
+/// A voter of the last majority may be slow or gone. Then every voter that has not answered is
+/// asked.
+void Consensus::check_read_round(Instant now, Leader& leader) {
+  if (!leader.has_unasked_voters || now < leader.quick_round_until) return;
+  leader.has_unasked_voters = false;
+  for (Progress& peer : leader.peers) {
+    const bool has_answered = leader.heartbeat_round <= peer.acknowledged_round;
+    if (peer.has_vote() && !has_answered) send_heartbeat(now, leader, peer);
+  }
 }
 
 }  // namespace proa::core

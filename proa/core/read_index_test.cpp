@@ -1,3 +1,4 @@
+#include "proa/core/limits.hpp"
 #include "proa/core/test_support.hpp"
 
 namespace proa::core::test {
@@ -9,6 +10,7 @@ Consensus leader() {
   const std::vector<Sent> sent = elect(server);
   server.step(late(), acknowledged(b, sent[0]));
   server.step(late(), acknowledged(c, sent[1]));
+  server.step(late(), DeadlineReached{});  // the first heartbeats
   server.take_effects();
   return server;
 }
@@ -95,10 +97,88 @@ TEST(ReadIndex, DoesNotJoinARoundThatWasSent) {
   const Effects effects = server.take_effects();
   EXPECT_EQ(effects.complete, (std::vector{Completion{.first = {7}, .index = {2}}}));
   const std::vector<Sent> second = beats_in(effects);
-  ASSERT_EQ(second.size(), 2U) << "the waiting read begins the next";
+  ASSERT_EQ(second.size(), 1U) << "the waiting read begins the next";
   server.step(late(), alive(c, first.at(1)));
   EXPECT_TRUE(done(server).empty()) << "c answers the round before";
-  server.step(late(), alive(c, second.at(1)));
+  server.step(late(), alive(b, second.at(0)));
+  EXPECT_EQ(done(server), (std::vector{Completion{.first = {8}, .index = {2}}}));
+}
+
+/// The peers that get a heartbeat with the next effects, and what the heartbeats carry.
+struct Asked {
+  std::vector<ServerId> peers = {};
+  Sent what = {};
+};
+
+Asked asked_by(Consensus& server) {
+  Asked asked;
+  for (const Send& send : server.take_effects().send_now) {
+    const auto& request = std::get<SendRequest>(send);
+    asked.peers.push_back(request.to);
+    asked.what = request.what;
+  }
+  return asked;
+}
+
+/// One read at late(), which these peers confirm.
+void read_with(Consensus& server, const std::vector<ServerId>& peers) {
+  server.step(late(), ReadRequested{.id = {7}});
+  const Sent what = asked_by(server).what;
+  for (const ServerId& peer : peers)
+    server.step(late(), alive(peer, what));
+  EXPECT_EQ(done(server).size(), 1U);
+}
+
+TEST(ReadIndex, AQuickRoundAsksOnlyTheMajorityOfTheLastOne) {
+  Consensus server = leader();
+  read_with(server, {c});
+  server.step(late() + 1ms, ReadRequested{.id = {8}});
+  const Asked asked = asked_by(server);
+  EXPECT_EQ(asked.peers, std::vector{c});
+  server.step(late() + 1ms, alive(c, asked.what));
+  EXPECT_EQ(done(server), (std::vector{Completion{.first = {8}, .index = {2}}}));
+  EXPECT_GT(server.deadline(), late() + 1ms + kQuickReadRound) << "nobody else is to be asked";
+}
+
+TEST(ReadIndex, AQuickRoundAsksNoMoreVotersThanAMajorityNeeds) {
+  Consensus server = test::server({.configuration = voters({a, b, c, d, e})});
+  server.step(late(), DeadlineReached{});
+  take_and_persist(server, late());
+  for (const ServerId& peer : {b, c}) {
+    server.step(late(), replied(peer, RequestVoteReply{.term = {2}, .granted = true},
+                                {.term = {2}, .kind = SentKind::vote}));
+  }
+  server.take_effects();
+  server.step(late(), ReadRequested{.id = {7}, .verify_only = true});
+  const Sent what = asked_by(server).what;
+  for (const ServerId& peer : {c, d, e})
+    server.step(late(), alive(peer, what));
+  server.step(late(), ReadRequested{.id = {8}, .verify_only = true});
+  EXPECT_EQ(asked_by(server).peers, (std::vector{c, d}));
+}
+
+TEST(ReadIndex, ARoundAfterAPauseAsksEveryVoter) {
+  Consensus server = leader();
+  read_with(server, {c});
+  server.step(late() + kQuickReadRound, ReadRequested{.id = {8}});
+  EXPECT_EQ(asked_by(server).peers, (std::vector{b, c}));
+}
+
+TEST(ReadIndex, AnUnansweredQuickRoundAsksTheOtherVoters) {
+  Consensus server = leader();
+  read_with(server, {b});
+  server.step(late(), ReadRequested{.id = {8}});
+  ASSERT_EQ(asked_by(server).peers, std::vector{b});
+  const Instant due = late() + kQuickReadRound;
+  EXPECT_EQ(server.deadline(), due);
+  server.step(due - Duration{1}, DeadlineReached{});
+  EXPECT_TRUE(asked_by(server).peers.empty());
+
+  server.step(due, DeadlineReached{});
+  const Asked asked = asked_by(server);
+  EXPECT_EQ(asked.peers, (std::vector{b, c}));
+  EXPECT_GT(server.deadline(), due) << "only once";
+  server.step(due, alive(c, asked.what));
   EXPECT_EQ(done(server), (std::vector{Completion{.first = {8}, .index = {2}}}));
 }
 

@@ -59,7 +59,9 @@ struct Leader {
   std::vector<Progress> peers = {};  ///< all other servers, in the order of the configuration
   Instant lease_check_at = {};
   Reads reads = {};
-  ReadRound heartbeat_round = {};  ///< the newest read round that got heartbeats of its own
+  ReadRound heartbeat_round = {};   ///< the newest read round that got heartbeats of its own
+  Instant quick_round_until = {};   ///< kQuickReadRound after that round began
+  bool has_unasked_voters = false;  ///< in that round, while it is unanswered
   std::optional<Transfer> transfer = {};
   std::optional<Restoring> restoring = {};
   std::optional<ApplyLag> apply_lag = {};
