@@ -46,8 +46,6 @@ function(_proa_add_tests name)
   target_link_libraries(${name}_test PRIVATE
     ${_proa_targets} ${arg_LINK} proa_options GTest::gtest_main GTest::gmock)
   proa_precompile(${name}_test precompiled_tests)
-  target_compile_definitions(${name}_test PRIVATE
-    PROA_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PROA_BUILD_DIR="${PROJECT_BINARY_DIR}")
   gtest_discover_tests(${name}_test
     DISCOVERY_MODE PRE_TEST NO_PRETTY_VALUES TEST_PREFIX "${name}." PROPERTIES TIMEOUT 300)
 endfunction()
@@ -100,4 +98,11 @@ function(proa_test name)
   _proa_parse(${ARGV})
   _proa_add_tests(${name} SOURCES ${arg_SOURCES} DEPS ${arg_DEPS} LINK ${arg_LINK})
   target_include_directories(${name}_test PRIVATE ${PROJECT_SOURCE_DIR})
+endfunction()
+
+# proa_define_folders(<source> ...): gives these tests the macros PROA_SOURCE_DIR and PROA_BUILD_DIR.
+# Checkouts cannot share such a source in ccache, so the other tests do not get them.
+function(proa_define_folders)
+  set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_DEFINITIONS
+    PROA_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PROA_BUILD_DIR="${PROJECT_BINARY_DIR}")
 endfunction()

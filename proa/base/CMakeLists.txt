@@ -14,3 +14,4 @@ proa_library(base
   SOURCES assert.cpp bytes.cpp ${checksum} error.cpp hex.cpp host_port.cpp ids.cpp time.cpp
   TESTS   base_test.cpp host_port_test.cpp metrics_test.cpp
   LINK    Boost::headers ${isal})
+proa_define_folders(metrics_test.cpp)

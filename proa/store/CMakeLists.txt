@@ -23,3 +23,4 @@ proa_library(store
           wal_misplaced_batch_test.cpp wal_sizes_test.cpp wal_test.cpp
   TEST_DEPS testing
   LINK    Boost::json)
+proa_define_folders(file_snapshot_store_test.cpp)

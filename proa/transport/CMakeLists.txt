@@ -16,3 +16,4 @@ proa_library(transport
           net_golden_test.cpp net_inbound_test.cpp net_parts_test.cpp net_peer_test.cpp
           net_sim_test.cpp net_snapshot_test.cpp pre_vote_support_test.cpp split_streams_test.cpp
   TEST_DEPS testing)
+proa_define_folders(net_golden_test.cpp)

@@ -13,6 +13,7 @@ proa_test(wal_threads
   LAYER   11
   DEPS    runtime store
   SOURCES wal_threads_test.cpp)
+proa_define_folders(wal_threads_test.cpp)
 
 # Under a sanitizer a run takes ten times as long.
 if(PROA_SANITIZE)
