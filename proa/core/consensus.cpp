@@ -75,12 +75,11 @@ std::optional<IndexRange> Consensus::take_committed() {
 Instant Consensus::deadline() const {
   const Leader* leader = leading();
   if (leader == nullptr) return election_deadline_;
-  Instant earliest = leader->lease_check_at;
+  Instant earliest = std::min(leader->lease_check_at, read_round_deadline(*leader));
   for (const Progress& peer : leader->peers) {
     earliest = std::min({earliest, peer.heartbeat_at, peer.idle_append_at});
     if (peer.backoff_until) earliest = std::min(earliest, *peer.backoff_until);
   }
-  if (leader->has_unasked_voters) earliest = std::min(earliest, leader->quick_round_until);
   if (leader->transfer) earliest = std::min(earliest, leader->transfer->deadline);
   return earliest;
 }

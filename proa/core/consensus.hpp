@@ -198,6 +198,7 @@ class Consensus {
   void confirm_reads();
   void start_read_round(Instant now, Leader& leader);
   void ask_last_majority(Instant now, Leader& leader);
+  Instant read_round_deadline(const Leader& leader) const;
   void check_read_round(Instant now, Leader& leader);
 
   // membership.cpp: changes of the configuration

@@ -30,8 +30,8 @@ constexpr std::uint64_t kWriteBytesPerLimit = std::uint64_t{8} << 20;
 /// taken over.
 constexpr int kStandDownTimeouts = 2;
 
-/// A read round that begins so soon after the last one asks only a majority. The other voters are
-/// asked if the round is unanswered after this time.
+/// A read round that begins within this time after the last one asks only a majority. The other
+/// voters are asked if the round is unanswered after this time.
 constexpr Duration kQuickReadRound = std::chrono::milliseconds{2};
 
 /// The shortest time between two checks whether a leader still hears from a majority, as

@@ -1,8 +1,18 @@
+#include <algorithm>
+#include <vector>
+
 #include "proa/base/assert.hpp"
 #include "proa/core/consensus.hpp"
 #include "proa/core/limits.hpp"
 
 namespace proa::core {
+namespace {
+
+bool has_answered(const Leader& leader, const Progress& peer) {
+  return leader.heartbeat_round <= peer.acknowledged_round;
+}
+
+}  // namespace
 
 /// A linearizable read without a log entry (thesis §6.4): it sees all entries that are committed
 /// now, and a majority must confirm this leader afterwards.
@@ -41,9 +51,7 @@ void Consensus::confirm_reads() {
 /// heartbeats carry the newest round too, so a lost one only delays the reads.
 void Consensus::start_read_round(Instant now, Leader& leader) {
   const bool is_unanswered = confirmed_round(leader) < leader.heartbeat_round;
-  if (is_unanswered) return;
-  leader.has_unasked_voters = false;
-  if (leader.reads.empty()) return;
+  if (leader.reads.empty() || is_unanswered) return;
   if (leader.reads.newest() <= leader.heartbeat_round) return;  // answered: waits for a commit
   leader.has_unasked_voters = now < leader.quick_round_until;
   if (leader.has_unasked_voters) {
@@ -58,26 +66,31 @@ void Consensus::start_read_round(Instant now, Leader& leader) {
 }
 
 /// Under a steady load of reads, the replies beyond a majority cost time and confirm nothing. So
-/// this asks only voters that answered the last round, and no more than a majority needs.
+/// this asks only the voters that answered the last round first.
 void Consensus::ask_last_majority(Instant now, Leader& leader) {
-  const Quorum voters = quorum(leader);
-  std::size_t asked = voters.self_votes ? 1 : 0;
+  std::vector<Progress*> answered;
   for (Progress& peer : leader.peers) {
-    if (asked == voters.voters_min) return;
-    if (!peer.has_vote() || peer.acknowledged_round < leader.heartbeat_round) continue;
-    send_heartbeat(now, leader, peer);
-    ++asked;
+    if (peer.has_vote() && has_answered(leader, peer)) answered.push_back(&peer);
   }
+  std::ranges::stable_sort(answered, {}, &Progress::last_contact);
+  const Quorum voters = quorum(leader);
+  answered.resize(std::min(answered.size(), voters.voters_min - (voters.self_votes ? 1 : 0)));
+  for (Progress* peer : answered)
+    send_heartbeat(now, leader, *peer);
 }
 
-/// A voter of the last majority may be slow or gone. Then every voter that has not answered is
-/// asked.
+/// When to ask the other voters. A round that was answered loses its majority if the voters change.
+Instant Consensus::read_round_deadline(const Leader& leader) const {
+  const bool waits = leader.has_unasked_voters && confirmed_round(leader) < leader.heartbeat_round;
+  return waits ? leader.quick_round_until : Instant::never();
+}
+
+/// A voter of the last majority may be slow or gone.
 void Consensus::check_read_round(Instant now, Leader& leader) {
-  if (!leader.has_unasked_voters || now < leader.quick_round_until) return;
+  if (now < read_round_deadline(leader)) return;
   leader.has_unasked_voters = false;
   for (Progress& peer : leader.peers) {
-    const bool has_answered = leader.heartbeat_round <= peer.acknowledged_round;
-    if (peer.has_vote() && !has_answered) send_heartbeat(now, leader, peer);
+    if (peer.has_vote() && !has_answered(leader, peer)) send_heartbeat(now, leader, peer);
   }
 }
 

@@ -140,7 +140,17 @@ TEST(ReadIndex, AQuickRoundAsksOnlyTheMajorityOfTheLastOne) {
   EXPECT_GT(server.deadline(), late() + 1ms + kQuickReadRound) << "nobody else is to be asked";
 }
 
-TEST(ReadIndex, AQuickRoundAsksNoMoreVotersThanAMajorityNeeds) {
+TEST(ReadIndex, AQuickRoundAsksTheVoterThatAnsweredFirst) {
+  Consensus server = leader();
+  server.step(late(), ReadRequested{.id = {7}});
+  const Sent what = asked_by(server).what;
+  server.step(late(), alive(c, what));
+  server.step(late() + 1ms, alive(b, what));
+  server.step(late() + 1ms, ReadRequested{.id = {8}});
+  EXPECT_EQ(asked_by(server).peers, std::vector{c});
+}
+
+TEST(ReadIndex, AQuickRoundOfFiveVotersAsksTwoAndLaterThoseThatAreSilent) {
   Consensus server = test::server({.configuration = voters({a, b, c, d, e})});
   server.step(late(), DeadlineReached{});
   take_and_persist(server, late());
@@ -150,11 +160,28 @@ TEST(ReadIndex, AQuickRoundAsksNoMoreVotersThanAMajorityNeeds) {
   }
   server.take_effects();
   server.step(late(), ReadRequested{.id = {7}, .verify_only = true});
-  const Sent what = asked_by(server).what;
+  const Sent first = asked_by(server).what;
   for (const ServerId& peer : {c, d, e})
-    server.step(late(), alive(peer, what));
+    server.step(late(), alive(peer, first));
   server.step(late(), ReadRequested{.id = {8}, .verify_only = true});
-  EXPECT_EQ(asked_by(server).peers, (std::vector{c, d}));
+  const Asked second = asked_by(server);
+  EXPECT_EQ(second.peers, (std::vector{c, d}));
+  server.step(late(), alive(c, second.what));
+  server.step(late() + kQuickReadRound, DeadlineReached{});
+  EXPECT_EQ(asked_by(server).peers, (std::vector{b, d, e}));
+}
+
+TEST(ReadIndex, AQuickRoundAsksTheOthersIfItsVoterIsRemoved) {
+  Consensus server = leader();
+  read_with(server, {c});
+  read_with(server, {c});
+  server.step(late(),
+              ChangeRequested{.id = {9}, .kind = ChangeKind::remove_server, .server = {.id = c}});
+  ASSERT_EQ(server.view().latest_configuration.configuration.servers.size(), 2U);
+  server.take_effects();
+  EXPECT_EQ(server.deadline(), late() + kQuickReadRound);
+  server.step(late() + kQuickReadRound, DeadlineReached{});
+  EXPECT_EQ(asked_by(server).peers, std::vector{b});
 }
 
 TEST(ReadIndex, ARoundAfterAPauseAsksEveryVoter) {

@@ -61,7 +61,7 @@ struct Leader {
   Reads reads = {};
   ReadRound heartbeat_round = {};   ///< the newest read round that got heartbeats of its own
   Instant quick_round_until = {};   ///< kQuickReadRound after that round began
-  bool has_unasked_voters = false;  ///< in that round, while it is unanswered
+  bool has_unasked_voters = false;  ///< in that round
   std::optional<Transfer> transfer = {};
   std::optional<Restoring> restoring = {};
   std::optional<ApplyLag> apply_lag = {};
