@@ -13,6 +13,7 @@ help:
 	@echo "make demo            three servers on loopback, SIGKILL of the leader under load, nothing lost"
 	@echo "make test            build and run every test          PRESET=dev|release|asan|tsan|clang"
 	@echo "make package         the Debian packages libproa-dev and proa, in build/package/packages"
+	@echo "                     QUICK=1 is done sooner, and builds a slower proa without a profile"
 	@echo "make docs            the API reference, in build/docs/html"
 	@echo "make bench           measures writes beside hashicorp/raft;     QUICK=1 takes a minute"
 	@echo "make check           format, layers, headers, lint, wording;    make fix formats"
@@ -31,9 +32,15 @@ build: setup
 	@test -f $(BUILD)/build.ninja || cmake --preset $(PRESET) >/dev/null || cmake --preset $(PRESET)
 	@cmake --build $(BUILD) -j $(JOBS)
 
-package:
+# Only a program can be optimised as a whole, so the library has a build of its own.
+package: setup
+	@cmake --preset package -DPROA_PROGRAM=$(if $(QUICK),ON,OFF) >/dev/null
 	@$(MAKE) --no-print-directory build PRESET=package
 	@cd build/package && cpack
+ifndef QUICK
+	@tools/build_profiled proa proa_manual
+	@cd build/profiled && cpack -D CPACK_COMPONENTS_ALL=program -B ../package/packages
+endif
 
 docs: setup
 	@mkdir -p build/docs

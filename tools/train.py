@@ -1,0 +1,117 @@
+#!/usr/bin/env python3
+"""The load from which tools/build_profiled makes its profile.
+
+    tools/train.py BIN-FOLDER DATA-FOLDER
+
+g++ makes code small instead of fast if this load runs it rarely. So the load also has what an operator
+waits for: snapshots, starts, a follower that catches up, TLS.
+"""
+
+from __future__ import annotations
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "program"))
+from servers import Cluster
+
+KEYS = 100_000
+SECONDS_MAX = 600  # of one program
+TRIES = 5  # a server that counts its branches is slow, and on a busy machine it may miss a timeout
+OTHER_COMMANDS = (("INCR", "n:__rand_int__"), ("SET", "s:__rand_int__", "value", "EX", "2"),
+                  ("MGET", "key:__rand_int__", "s:__rand_int__"), ("APPEND", "a:__rand_int__", "value"),
+                  ("DEL", "n:__rand_int__"), ("SCAN", "0", "MATCH", "key:*1", "COUNT", "20"))
+
+
+def run(*words: object) -> None:
+    subprocess.run([str(word) for word in words], check=True, stdout=subprocess.DEVNULL,
+                   timeout=SECONDS_MAX)
+
+
+def send(port: int, clients: int, pipeline: int, requests: int, *words: str) -> None:
+    run("redis-benchmark", "-h", "127.0.0.1", "-p", port, "-r", KEYS, "-c", clients, "-P", pipeline,
+        "-n", requests, "-q", *words)
+
+
+def administer(cluster: Cluster, *words: str) -> None:
+    for _ in range(TRIES):
+        done = cluster.run(*words)
+        if done.returncode == 0:
+            return
+    raise RuntimeError(f"proa {' '.join(words)}: {done.stderr}")
+
+
+def stop(cluster: Cluster, name: str) -> None:
+    """A process writes its counts only when it ends by itself."""
+    process = cluster.running[name]
+    if status := cluster.stop(name):
+        raise RuntimeError(f"{name} ended with status {status}:\n{process.output()}")
+
+
+def serve_clients(cluster: Cluster, leader: str, follower: str) -> None:
+    port = cluster.member(leader).clients
+    send(port, 1, 1, 4_000, "-t", "set,get")
+    send(port, 50, 1, 60_000, "-t", "set,get", "-d", "64")
+    send(port, 50, 16, 100_000, "-t", "set,get", "-d", "256")
+    send(port, 8, 1, 500, "-t", "set,get", "-d", "100000", "-r", "10")
+    for command in OTHER_COMMANDS:
+        send(port, 20, 8, 20_000, *command)
+    send(cluster.member(follower).clients, 50, 1, 20_000, "-t", "set,get")
+
+
+def catch_up(cluster: Cluster, leader: str, follower: str) -> None:
+    """The follower starts again twice: the leader sends it entries, then a snapshot."""
+    for needs_snapshot in (False, True):
+        stop(cluster, follower)
+        send(cluster.member(leader).clients, 50, 16, 30_000, "-t", "set")
+        if needs_snapshot:
+            administer(cluster, "snapshot", leader)
+        cluster.start(follower).wait_line("ready")
+        administer(cluster, "leader", "transfer", follower)  # waits until it has caught up
+        administer(cluster, "leader", "transfer", leader)
+
+
+def train_server(program: pathlib.Path, folder: pathlib.Path, with_tls: bool) -> None:
+    cluster = Cluster(program, folder)
+    if with_tls:
+        cluster.certificates = folder / "tls"
+        run(program, "tls", "init", cluster.certificates, "--cluster", cluster.list)
+    try:
+        cluster.start_all()
+        leader = cluster.wait_leader()
+        follower = next(name for name in cluster.running if name != leader)
+        if with_tls:
+            send(cluster.member(leader).clients, 16, 1, 30_000, "-t", "set,get")
+        else:
+            serve_clients(cluster, leader, follower)
+            catch_up(cluster, leader, follower)
+        for name in list(cluster.running):
+            stop(cluster, name)
+    finally:
+        cluster.close()
+
+
+def train_with_tries(program: pathlib.Path, data: pathlib.Path, with_tls: bool) -> None:
+    for _ in range(TRIES):
+        with tempfile.TemporaryDirectory(dir=data) as folder:
+            try:
+                return train_server(program, pathlib.Path(folder), with_tls)
+            except (RuntimeError, subprocess.CalledProcessError) as error:
+                print(f"tools/train.py: {error}", file=sys.stderr)
+    sys.exit(f"tools/train.py: the load failed {TRIES} times; run the build again on an idle machine")
+
+
+def main() -> None:
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    binaries, data = (pathlib.Path(word).resolve() for word in sys.argv[1:])
+    for with_tls in (False, True):
+        train_with_tries(binaries / "proa", data, with_tls)
+    for clients, rounds in (("1,16", 12_000), ("256,1024", 500)):
+        run(binaries / "write_costs", "--data", data, "--clients", clients, "--rounds", rounds)
+
+
+if __name__ == "__main__":
+    main()
