@@ -137,7 +137,7 @@ TEST(ReadIndex, AQuickRoundAsksOnlyTheMajorityOfTheLastOne) {
   EXPECT_EQ(asked.peers, std::vector{c});
   server.step(late() + 1ms, alive(c, asked.what));
   EXPECT_EQ(done(server), (std::vector{Completion{.first = {8}, .index = {2}}}));
-  EXPECT_GT(server.deadline(), late() + 1ms + kQuickReadRound) << "nobody else is to be asked";
+  EXPECT_GT(server.deadline(), late() + 1ms + kQuickReadRound) << "no other voter is to be asked";
 }
 
 TEST(ReadIndex, AQuickRoundAsksTheVoterThatAnsweredFirst) {
