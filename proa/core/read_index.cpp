@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "proa/base/assert.hpp"
@@ -72,7 +73,8 @@ void Consensus::ask_last_majority(Instant now, Leader& leader) {
   for (Progress& peer : leader.peers) {
     if (peer.has_vote() && has_answered(leader, peer)) answered.push_back(&peer);
   }
-  std::ranges::stable_sort(answered, {}, &Progress::last_contact);
+  std::ranges::sort(answered, {},
+                    [](const Progress* peer) { return std::pair(peer->last_contact, peer); });
   const Quorum voters = quorum(leader);
   answered.resize(std::min(answered.size(), voters.voters_min - (voters.self_votes ? 1 : 0)));
   for (Progress* peer : answered)
