@@ -64,7 +64,7 @@ TEST(WalFormat, RefusesHeadersWithoutAllTheirFields) {
   EXPECT_FALSE(decode_batch_header(end_header(std::move(writer), 9), 9)) << "a kind and no more";
   EXPECT_FALSE(decode_segment_header(end_header(begin_header(kSegmentHeader, 12))));
   LittleEndianWriter chainless = begin_header(kSegmentHeader, 56);
-  for (const std::uint64_t field : {1, 1, 1, 1 << 20, 9})
+  for (const std::uint64_t field : {1U, 1U, 1U, 1U << 20U, 9U})
     chainless.put(field);
   chainless.put(std::uint32_t{kBlockBytesMin});
   EXPECT_FALSE(decode_segment_header(end_header(std::move(chainless)))) << "all but its last";

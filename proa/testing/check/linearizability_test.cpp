@@ -176,7 +176,7 @@ std::vector<Operation> random_history(Random& random, unsigned unknown_percent) 
     history.push_back(made);
     steps.push_back({.at = at, .operation = i});
   }
-  std::ranges::stable_sort(steps, {}, &Step::at);
+  std::ranges::sort(steps, {}, [](const Step& step) { return std::pair(step.at, step.operation); });
   Value value;
   for (const Step& step : steps) {
     Operation& made = history[step.operation];
