@@ -184,6 +184,29 @@ TEST(ReadIndex, AQuickRoundAsksTheOthersIfItsVoterIsRemoved) {
   EXPECT_EQ(asked_by(server).peers, std::vector{b});
 }
 
+TEST(ReadIndex, AQuickRoundAsksNoNonvoterAlthoughItAnsweredFirst) {
+  Configuration configuration = voters({a, b, c});
+  configuration.servers.push_back(nonvoter(d));
+  Consensus server = test::server({.configuration = configuration});
+  elect(server);
+  server.step(late(), ReadRequested{.id = {7}, .verify_only = true});
+  const Sent what = asked_by(server).what;
+  server.step(late(), alive(d, what));
+  server.step(late() + 1ms, alive(c, what));
+  server.step(late() + 1ms, ReadRequested{.id = {8}, .verify_only = true});
+  EXPECT_EQ(asked_by(server).peers, std::vector{c});
+}
+
+TEST(ReadIndex, AQuickRoundOfALeaderThatRemovesItselfAsksAWholeMajority) {
+  Consensus server = leader();
+  server.step(late(),
+              ChangeRequested{.id = {9}, .kind = ChangeKind::remove_server, .server = {.id = a}});
+  server.take_effects();
+  read_with(server, {b, c});
+  server.step(late(), ReadRequested{.id = {8}});
+  EXPECT_EQ(asked_by(server).peers, (std::vector{b, c}));
+}
+
 TEST(ReadIndex, ARoundAfterAPauseAsksEveryVoter) {
   Consensus server = leader();
   read_with(server, {c});
