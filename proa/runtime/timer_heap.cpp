@@ -34,6 +34,7 @@ TimerId TimerHeap::start(Instant due, Fn<void()> task) {
 
 void TimerHeap::cancel(TimerId timer) {
   if (!release(timer)) return;
+  drop_cancelled_at_front();
   if (heap_.size() >= kPlacesWorthCleaning && heap_.size() > 2 * live_) drop_cancelled();
 }
 
@@ -45,6 +46,7 @@ void TimerHeap::run_due(Instant now) {
     due_.push_back(heap_.back().timer);
     heap_.pop_back();
   }
+  drop_cancelled_at_front();
   for (const TimerId timer : due_) {
     if (auto task = release(timer)) (*task)();
   }
@@ -65,6 +67,13 @@ std::optional<Fn<void()>> TimerHeap::release(TimerId timer) {
   --live_;
   free_slots_.push_back(static_cast<std::uint32_t>(slot_number(timer)));
   return std::exchange(slot->task, std::nullopt);
+}
+
+void TimerHeap::drop_cancelled_at_front() {
+  while (!heap_.empty() && slot_of(heap_.front().timer) == nullptr) {
+    std::pop_heap(heap_.begin(), heap_.end(), later);
+    heap_.pop_back();
+  }
 }
 
 void TimerHeap::drop_cancelled() {

@@ -48,6 +48,18 @@ TEST_F(Timers, DoNotRunWhenCancelledByAnEarlierTimerOfTheSameCall) {
   EXPECT_EQ(timers_.places(), 0U);
 }
 
+// The loop would wake for it.
+TEST_F(Timers, ACancelledTimerIsNeverTheEarliest) {
+  const TimerId first = timers_.start(at(1), note("never"));
+  timers_.cancel(timers_.start(at(2), note("never")));
+  timers_.start(at(3), note("a"));
+  timers_.cancel(timers_.start(at(4), note("never")));
+  timers_.cancel(first);
+  EXPECT_EQ(timers_.earliest(), at(3));
+  timers_.run_due(at(3));
+  EXPECT_EQ(timers_.earliest(), Instant::never());
+}
+
 TEST_F(Timers, AnOldIdDoesNotCancelTheTimerThatTookItsPlace) {
   const TimerId old = timers_.start(at(1), note("old"));
   timers_.run_due(at(1));

@@ -12,8 +12,8 @@
 namespace proa::detail {
 
 /// Timers ordered by due time, then by the order in which they were started. Starting and
-/// cancelling need no system call. A cancelled timer stays in the heap until it is due or until
-/// half of the heap is cancelled timers. Threads: one.
+/// cancelling need no system call. A cancelled timer stays in the heap until it is the earliest
+/// or until half of the heap is cancelled timers. Threads: one.
 class TimerHeap {
  public:
   TimerId start(Instant due, Fn<void()> task);
@@ -21,7 +21,7 @@ class TimerHeap {
 
   /// Runs the timers due at `now`, except those that one of them starts.
   void run_due(Instant now);
-  /// The earliest due time, or Instant::never(). May belong to a cancelled timer.
+  /// The earliest due time, or Instant::never().
   Instant earliest() const { return heap_.empty() ? Instant::never() : heap_.front().due; }
   std::size_t places() const { return heap_.size(); }
 
@@ -41,6 +41,7 @@ class TimerHeap {
   }
   Slot* slot_of(TimerId timer);
   std::optional<Fn<void()>> release(TimerId timer);
+  void drop_cancelled_at_front();
   void drop_cancelled();
 
   std::vector<Place> heap_;
