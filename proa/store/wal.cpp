@@ -88,7 +88,8 @@ Result<bool> Wal::prepare() {
 }
 
 Result<bool> Wal::prepare_step() {
-  PROA_TRY(shared_->spares->keep_at_most(spares_max()));
+  store::SpareSegments& spares = *shared_->spares;
+  if (spares.ready() > store::SpareSegments::kReadyMin) PROA_TRY(spares.keep_at_most(spares_max()));
   PROA_TRY(const bool recycled, recycle_one());
   if (recycled) return true;
   PROA_TRY(const bool written, write_one_footer());
