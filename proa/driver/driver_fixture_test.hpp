@@ -15,12 +15,16 @@
 namespace proa::driver {
 
 struct RecordingListener final : Listener {
-  void on_turn_end(const core::View& now, LogIndex) override { view = now; }
+  void on_turn_end(const core::View& now, LogIndex) override {
+    view = now;
+    ++turns;
+  }
   void on_incident(const core::Incident&) override {}
   void on_event(const ProtocolEvent& event) override { events.push_back(event); }
   void on_failure(const Error& why) override { failure = why; }
   void on_end() override { has_ended = true; }
   core::View view;
+  std::size_t turns = 0;
   std::vector<ProtocolEvent> events;
   std::optional<Error> failure;
   bool has_ended = false;

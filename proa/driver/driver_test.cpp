@@ -221,6 +221,20 @@ TEST_F(DriverOfAServer, WaitsAShortTimeForAsManyProposalsAsTheLastRoundHad) {
   EXPECT_EQ(journal.take(), "append6..6>b flush write6..6");
 }
 
+TEST_F(DriverOfAServer, TakesNoTurnAtTheEndOfAPauseThatProposalsHaveEnded) {
+  become_leader();
+  propose(3);
+  run_for(std::chrono::milliseconds{8});
+  accept_append("b");
+  run_until([this] { return listener->view.commit_index == LogIndex{5}; });
+  propose(3);
+  run_for(std::chrono::microseconds{50});
+  ASSERT_EQ(listener->view.durable_index, LogIndex{8});
+  const std::size_t turns = listener->turns;
+  settle();
+  EXPECT_EQ(listener->turns, turns);
+}
+
 TEST_F(DriverOfAServer, StopsWhenAWriteFails) {
   become_leader();
   logs->fails = true;

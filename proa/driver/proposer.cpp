@@ -27,6 +27,7 @@ void Proposer::propose(Instant now) {
   batcher_.on_waiting(submitted_.size() + left);
   if (left > 0 && !submitted_.empty()) around_.turn.request_turn();
   taken_at_ = now;
+  if (!submitted_.empty()) pause_.disarm();
   const bool may_begin_round = wanted != ProposalBatcher::kNoRound;
   if (around_.forwarder != nullptr && may_begin_round) around_.forwarder->route(submitted_);
   if (!submitted_.empty() && around_.core.leads() && parts_.logs->is_full()) {
