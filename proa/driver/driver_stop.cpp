@@ -70,6 +70,7 @@ void Driver::stop() {
     forwarders_->commands.stop();
     forwarders_->calls.stop();
   }
+  writer_.stop();
   snapshot_taker_.stop(shutdown_error(Outcome::unknown));
   installer_.stop();
   user_restore_.stop();

@@ -181,6 +181,19 @@ TEST_F(DriverOfAServer, PreparesTheLogWhenItIsNotReadyForTheNextWrite) {
   EXPECT_EQ(logs->prepared, prepared + 1);
 }
 
+// After the shutdown the program may open the directory of the log again.
+TEST_F(DriverOfAServer, PreparesTheLogNoMoreOnceItIsShutDown) {
+  logs->is_ready = false;
+  logs->to_prepare = 1000;
+  receive_append({.term = {1}, .index = {1}}, entries_at(2, {2}));
+  run_until([this] { return logs->to_prepare < 1000; });
+  runtime->loop().post([this] { driver->shut_down(Promise<void>{runtime}); });
+  run_until([this] { return listener->has_ended; });
+  const std::size_t prepared = logs->prepared;
+  settle();
+  EXPECT_EQ(logs->prepared, prepared);
+}
+
 // The removed entries may be part of a write that has just ended.
 TEST_F(DriverWithLanes, TruncatesEntriesThatANewLeaderDoesNotHaveAfterTheWritesBefore) {
   runtime->set_task_max(Lane::log, std::chrono::milliseconds{30});

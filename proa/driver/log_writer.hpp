@@ -53,6 +53,8 @@ class LogWriter {
   void reload(const ReloadableConfig& config) {
     slow_writes_.set_election_timeout(config.election_timeout);
   }
+  /// Posts nothing more to the lanes. Tasks that are there already still run.
+  void stop() { lifetime_.end(); }
   std::size_t waiting() const { return waiting_.size(); }
 
  private:
