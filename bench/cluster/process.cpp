@@ -81,11 +81,12 @@ void stop(pid_t process) {
   waitpid(process, nullptr, 0);
 }
 
+/// The sockets stay open and never listen. So a server can bind their ports with SO_REUSEADDR, but
+/// the system gives them to no connection of another process.
 std::vector<std::uint16_t> free_ports(std::size_t count) {
-  std::vector<int> sockets;
   std::vector<std::uint16_t> ports;
   for (std::size_t i = 0; i < count; ++i) {
-    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) die("socket");
     sockaddr_in address{};
     address.sin_family = AF_INET;
@@ -93,11 +94,10 @@ std::vector<std::uint16_t> free_ports(std::size_t count) {
     socklen_t size = sizeof(address);
     auto* generic = reinterpret_cast<sockaddr*>(&address);
     if (bind(fd, generic, size) != 0 || getsockname(fd, generic, &size) != 0) die("bind");
-    sockets.push_back(fd);
+    const int yes = 1;
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0) die("setsockopt");
     ports.push_back(ntohs(address.sin_port));
   }
-  for (const int fd : sockets)
-    close(fd);
   return ports;
 }
 

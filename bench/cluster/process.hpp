@@ -20,7 +20,7 @@ ProcessUsage usage_of(pid_t process);
 pid_t start_self(const std::vector<std::string>& arguments);
 void stop(pid_t process);
 
-/// Free ports of loopback.
+/// Ports of loopback for servers. They are reserved until this process ends.
 std::vector<std::uint16_t> free_ports(std::size_t count);
 /// Waits until the child process has ended. This process must have one thread.
 void run_in_child(const std::function<int()>& work);
