@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import statistics
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 import writes
 from tables import table
@@ -18,18 +18,35 @@ RATIOS = (("Commits/s / bound", "commits_per_second", "bound_per_second"),
           ("p99 / bare write path", "p99_us", "p99_us"))
 
 
+def compared(start: writes.Start) -> dict[str, dict[int, Row]]:
+    return start.variants | {name: rows for name, rows in start.programs.items() if name.startswith("Proa")}
+
+
+def median_and_middle_half(figures: Iterable[float]) -> str:
+    ordered = sorted(figures)
+    quarter = len(ordered) // 4
+    return f"{statistics.median(ordered):.2f} ({ordered[quarter]:.2f} to {ordered[-1 - quarter]:.2f})"
+
+
 def ratio_table(starts: Sequence[writes.Start], title: str, field: str, divisor: str) -> str:
     def rows_of(start: writes.Start) -> dict[str, dict[int, Row]]:
-        itself = {} if field == divisor else {writes.BARE: start.floor}
-        return itself | start.variants | {name: rows for name, rows in start.programs.items()
-                                          if name.startswith("Proa")}
+        return ({} if field == divisor else {writes.BARE: start.floor}) | compared(start)
 
     def cell(name: str, clients: int) -> str:
-        ratios = sorted(rows_of(start)[name][clients][field] / start.floor[clients][divisor]
-                        for start in starts)
-        quarter = len(ratios) // 4
-        return f"{statistics.median(ratios):.2f} ({ratios[quarter]:.2f} to {ratios[-1 - quarter]:.2f})"
+        return median_and_middle_half(rows_of(start)[name][clients][field] / start.floor[clients][divisor]
+                                      for start in starts)
 
     return table((f"{title}, by clients", *map(str, starts[0].floor)),
                  [(name, *(cell(name, clients) for clients in starts[0].floor))
                   for name in rows_of(starts[0])])
+
+
+def peer_table(starts: Sequence[writes.Start]) -> list[str]:
+    """No table if hashicorp/raft did not run."""
+    clients = writes.PEER_CLIENTS
+    if clients not in starts[0].floor or not writes.PEERS.keys() <= starts[0].programs.keys():
+        return []
+    return [table(("Commits/s / hashicorp/raft, the faster of both", f"{clients} clients"),
+                  [(name, median_and_middle_half(compared(start)[name][clients]["commits_per_second"]
+                                                 / writes.peer_rate(start) for start in starts))
+                   for name in compared(starts[0])])]

@@ -47,6 +47,11 @@ class Report(unittest.TestCase):
                          ["| bare write path | 1.00 (1.00 to 1.00) |",
                           "| Proa, loop | 0.50 (0.40 to 0.70) |"])
 
+    def test_the_table_of_the_peer_needs_the_peer(self) -> None:
+        (lines,) = machine.peer_table([start(proa, 100) for proa in (900, 100, 500, 400, 700)])
+        self.assertEqual(" ".join(lines.splitlines()[2].split()), "| Proa, loop | 5.00 (4.00 to 7.00) |")
+        self.assertEqual(machine.peer_table([writes.Start({256: row(1000, 10)}, {}, {})]), [])
+
     def test_figures_of_a_part_replace_the_older_ones(self) -> None:
         end = "<!-- end of figures -->"
         page = f"<!-- figures of a -->\nold\n{end}\n<!-- figures of b -->\n{end}"

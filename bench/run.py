@@ -76,12 +76,13 @@ def measure_writes(arguments):
 def measure_machine(arguments):
     starts = starts_of(arguments)
     return ["The median of the starts, and the range of their middle half:",
-            *(machine.ratio_table(starts, *ratio) for ratio in machine.RATIOS)], []
+            *(machine.ratio_table(starts, *ratio) for ratio in machine.RATIOS),
+            *machine.peer_table(starts)], []
 
 
 def measure_tenfold(arguments):
     with folder_for(arguments, "tenfold") as folder:
-        return [tenfold.measure(arguments.binaries, folder, arguments.seconds / 2)], []
+        return [tenfold.measure(arguments.binaries, folder, arguments.seconds)], []
 
 
 def measure_server(arguments):

@@ -186,17 +186,16 @@ def single_client_bars(starts: Sequence[Start]) -> list[Bar]:
             at_most=True)]
 
 
+def peer_rate(start: Start) -> float:
+    return max(float(start.programs[peer][PEER_CLIENTS]["commits_per_second"]) for peer in PEERS)
+
+
 def peer_bar(starts: Sequence[Start]) -> Bar:
     name, limit = f"{PEER_CLIENTS} clients: commits/s / hashicorp/raft, the faster of both", 6
-    peers = [peer for peer in PEERS if peer in starts[0].programs]
-    if not peers:
+    if not PEERS.keys() <= starts[0].programs.keys():
         return Bar(name, limit, None, why="raft_load was not built, which needs Go")
-
-    def rate(start: Start, program: str) -> float:
-        return float(start.programs[program][PEER_CLIENTS]["commits_per_second"])
-
-    return Bar(name, limit, median(starts, lambda start: rate(start, "Proa, loop")
-                                   / max(rate(start, peer) for peer in peers)))
+    return Bar(name, limit, median(starts, lambda start: start.programs["Proa, loop"][PEER_CLIENTS][
+        "commits_per_second"] / peer_rate(start)))
 
 
 def write_bars(starts: Sequence[Start]) -> list[Bar]:

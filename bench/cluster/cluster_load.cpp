@@ -33,6 +33,7 @@ struct Arguments {
   double seconds = 2;
   double warm_up = 0.5;
   std::uint64_t compact_bytes = 0;
+  std::uint64_t entries = 0;
   bool without_metrics = false;
   bool takes_turns = false;
 };
@@ -119,18 +120,25 @@ Result<void> wait_until_leading(Raft& raft) {
   return fail(Errc::deadline, "no leadership within 30 s");
 }
 
-/// Writes until the log needs no new segment any more. One compaction frees too few for that.
-void use_old_segments(RunningServer& leader, const Arguments& arguments) {
+/// Writes until the log has its entries and, if it is compacted, needs no new segment any more. One
+/// compaction frees too few for that.
+Result<void> fill_log(RunningServer& leader, const Arguments& arguments) {
   const std::uint64_t segments = arguments.compact_bytes / WalOptions{}.segment_bytes;
-  while (leader.log->counters().rolls_into_recycled <= 2 * segments) {
-    run_load(
+  const auto needs_segments = [&] {
+    return arguments.compact_bytes > 0 &&
+           leader.log->counters().rolls_into_recycled <= 2 * segments;
+  };
+  while (needs_segments() || leader.raft->status().commit_index.value < arguments.entries) {
+    const LoadResult result = run_load(
         *leader.raft, *leader.runtime,
         {.clients = 1024,
          .command_bytes = arguments.command_bytes,
          .warm_up = {},
          .measured = 200ms},
         [] {}, [] {});
+    if (result.errors > 0) return fail(Errc::io_error, "a write failed while the log was filled");
   }
+  return {};
 }
 
 /// Ends this process with SIGKILL. Returns only an error.
@@ -156,7 +164,7 @@ Result<void> run_leader(const Arguments& arguments) {
                          .metrics = arguments.without_metrics ? nullptr : stages,
                          .compact_bytes = arguments.compact_bytes}));
   PROA_TRY(wait_until_leading(*leader.raft));
-  if (arguments.compact_bytes > 0) use_old_segments(leader, arguments);
+  PROA_TRY(fill_log(leader, arguments));
   const auto nanoseconds = [](double seconds) {
     return Duration{static_cast<std::int64_t>(seconds * 1e9)};
   };
@@ -250,6 +258,7 @@ int main(int argc, char** argv) {
   app.add_option("--compact-bytes", arguments.compact_bytes,
                  "bytes of log between two snapshots, after which the log uses old segments again; "
                  "0: none");
+  app.add_option("--entries", arguments.entries, "entries in the log before the first run");
   app.add_flag("--without-metrics", arguments.without_metrics,
                "the leader has no metrics sink, so there are no stages_us");
   app.add_flag("--turns", arguments.takes_turns, "after each run, wait for a byte of input");
