@@ -73,6 +73,7 @@ void Consensus::ask_last_majority(Instant now, Leader& leader) {
   for (Progress& peer : leader.peers) {
     if (peer.has_vote() && has_answered(leader, peer)) answered.push_back(&peer);
   }
+  // Equal times keep the order of `leader.peers`, into which all pointers point.
   std::ranges::sort(answered, {},
                     [](const Progress* peer) { return std::pair(peer->last_contact, peer); });
   const Quorum voters = quorum(leader);
