@@ -11,7 +11,7 @@ from turns import Row, summary, take_turns
 
 COLUMNS = ("Load", "Entries at the end", "Commits/s", "Commits/s / bound", "p99 µs", "CPU µs for a commit")
 WARM_UP_TURNS = 1
-ENTRIES_PER_SECOND = 250_000  # about what the usual load adds to its log
+ENTRIES_PER_SECOND = 250_000  # assumed for the usual load; the table shows the real entries
 
 
 @dataclasses.dataclass(frozen=True)

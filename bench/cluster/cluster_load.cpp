@@ -120,8 +120,8 @@ Result<void> wait_until_leading(Raft& raft) {
   return fail(Errc::deadline, "no leadership within 30 s");
 }
 
-/// Writes until the log has its entries and, if it is compacted, needs no new segment any more. One
-/// compaction frees too few for that.
+/// Writes until the log has `arguments.entries` and, if it is compacted, needs no new segment any
+/// more. One compaction frees too few for that.
 Result<void> fill_log(RunningServer& leader, const Arguments& arguments) {
   const std::uint64_t segments = arguments.compact_bytes / WalOptions{}.segment_bytes;
   const auto needs_segments = [&] {
