@@ -195,6 +195,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   std::optional<LogIndex> leave_after_ = {};        ///< stops once this index is applied
   std::vector<Promise<void>> shutdown_waits_;
   std::size_t lanes_to_drain_ = 0;
+  Lifetime lifetime_;
 };
 
 }  // namespace proa::driver

@@ -84,7 +84,8 @@ void Driver::shut_down(Promise<void> done) {
   if (life_ == Life::ended) end();
 }
 
-/// Waits for the tasks on the lanes, because they use the stores. The disk or the state machine may
+/// Waits for the tasks on the lanes, because they use the stores. A task that copies a chunk of a
+/// snapshot just now posts one more, which closes the files. The disk or the state machine may
 /// hang, so callers of commands do not wait for ever. A query may refer to the variables of its
 /// caller, who therefore waits until it has run.
 void Driver::drain_lanes() {
@@ -92,12 +93,9 @@ void Driver::drain_lanes() {
   for (LaneExecutor* lane :
        {lanes_.log.get(), lanes_.reader.get(), lanes_.fsm.get(), lanes_.snapshot.get()}) {
     ++lanes_to_drain_;
-    lane->post(lane_task(
-        parts_.runtime, [] {},
-        [weak = weak_from_this()] {
-          const auto self = weak.lock();
-          if (self != nullptr && --self->lanes_to_drain_ == 0) self->end();
-        }));
+    lifetime_.when_drained(parts_.runtime, *lane, [this] {
+      if (--lanes_to_drain_ == 0) end();
+    });
   }
 }
 

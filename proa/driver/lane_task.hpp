@@ -56,6 +56,16 @@ class Lifetime {
     };
   }
 
+  /// Calls `done` once the lane has run its tasks, and those that these have posted to it. The lane
+  /// and the pointer `runtime` must live as long as this object.
+  void when_drained(const std::shared_ptr<Runtime>& runtime, LaneExecutor& lane,
+                    Fn<void()> done) const {
+    auto wait_again = [&runtime, &lane, done = guard(std::move(done))]() mutable {
+      lane.post(lane_task(runtime, [] {}, std::move(done)));
+    };
+    lane.post(lane_task(runtime, [] {}, guard(std::move(wait_again))));
+  }
+
  private:
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

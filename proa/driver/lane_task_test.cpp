@@ -46,5 +46,18 @@ TEST_F(LaneTask, CallsNothingOnceItsOwnerIsGone) {
   EXPECT_EQ(order, "work done work ");
 }
 
+TEST_F(LaneTask, ALaneIsDrainedAfterTheTasksThatItsLastOneHasPosted) {
+  runtime->set_task_max(Lane::log, std::chrono::milliseconds{10});
+  const std::shared_ptr<Runtime> shared = runtime;
+  const Lifetime lifetime;
+  lane->post([this] {
+    lane->post([this] { order += "copied "; });
+    lane->post([this] { order += "closed "; });
+  });
+  lifetime.when_drained(shared, *lane, [this] { order += "drained"; });
+  run();
+  EXPECT_EQ(order, "copied closed drained");
+}
+
 }  // namespace
 }  // namespace proa::driver

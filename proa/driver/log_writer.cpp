@@ -160,7 +160,7 @@ void LogWriter::on_truncated(Duration took) {
   prepare();
 }
 
-/// Waking the thread of the lane takes time, so the acknowledgement of the write leaves first.
+/// Waking the thread of the lane takes time, so a follower's acknowledgement leaves first.
 void LogWriter::prepare_if_needed(std::size_t written) {
   written_since_prepared_ += written;
   if (written_since_prepared_ >= kPrepareEvery || !parts_->logs->ready_for(kInlineWriteMax - 1)) {

@@ -53,7 +53,7 @@ class LogWriter {
   void reload(const ReloadableConfig& config) {
     slow_writes_.set_election_timeout(config.election_timeout);
   }
-  /// Posts nothing more to the lanes. Tasks that are there already still run.
+  /// Tasks that are on the lanes still run, but their ends start no further ones.
   void stop() { lifetime_.end(); }
   std::size_t waiting() const { return waiting_.size(); }
 
