@@ -49,6 +49,7 @@ LoopRuntime::LoopRuntime(boost::asio::io_context& io, const RuntimeOptions& opti
 void LoopRuntime::end_threads() {
   context_.names.reset();
   lanes_.reset();
+  turn_.posts().wait_for_wakes();
 }
 
 Instant LoopRuntime::now() const { return boot_time(); }
@@ -104,7 +105,7 @@ void LoopRuntime::at_turn_end(Fn<void()> task) {
 
 void LoopRuntime::post(Fn<void()> task) {
   if (lanes_->defer_to_task_end(task)) return;
-  if (turn_.posts().push(std::move(task))) wake_loop();
+  turn_.posts().push(std::move(task), [this] { wake_loop(); });
 }
 
 bool LoopRuntime::queue_on_loop(std::vector<Fn<void()>>& tasks) {

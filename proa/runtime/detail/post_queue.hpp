@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <condition_variable>
 #include <cstddef>
 #include <mutex>
 #include <span>
@@ -18,13 +19,26 @@ namespace proa::detail {
 /// rest on the loop.
 class PostQueue {
  public:
-  /// True: the loop sleeps and the caller must wake it.
-  [[nodiscard]] bool push(Fn<void()> task) {
-    const std::lock_guard lock(mutex_);
+  /// Calls `wake` if the loop sleeps. It holds no lock then, or the loop would wait again at once.
+  template <class Wake>
+  void push(Fn<void()> task, Wake wake) {
+    std::unique_lock lock(mutex_);
     incoming_.push_back(std::move(task));
-    return pushed();
+    if (!pushed()) return;
+    ++wakes_;
+    lock.unlock();
+    wake();
+    lock.lock();
+    --wakes_;
+    wake_returned_.notify_all();  // under the lock: the waiter destroys this queue
   }
-  /// As push(), for several tasks that run one after another.
+  /// Waits until each `wake` has returned. The loop may run a task before that, and the task may be
+  /// the last owner of what `wake` uses.
+  void wait_for_wakes() {
+    std::unique_lock lock(mutex_);
+    wake_returned_.wait(lock, [this] { return wakes_ == 0; });
+  }
+  /// Queues tasks that run one after another. True: the loop sleeps and the caller must wake it.
   [[nodiscard]] bool push_all(std::vector<Fn<void()>>& tasks) {
     const std::lock_guard lock(mutex_);
     for (Fn<void()>& task : tasks)
@@ -78,10 +92,12 @@ class PostQueue {
     return !taken_.empty();
   }
 
-  mutable std::mutex mutex_;                ///< guards incoming_
+  mutable std::mutex mutex_;                ///< guards incoming_ and wakes_
   std::vector<Fn<void()>> incoming_;        ///< swapped with taken_, so that both keep their memory
   std::atomic<bool> has_incoming_ = false;  ///< written under the mutex
   std::atomic<bool> asleep_ = false;        ///< set under the mutex
+  std::size_t wakes_ = 0;                   ///< calls of `wake` that have not returned
+  std::condition_variable wake_returned_;
   std::vector<Fn<void()>> taken_;
   std::size_t next_ = 0;  ///< of taken_
 };

@@ -1,0 +1,46 @@
+#include "proa/runtime/detail/post_queue.hpp"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <future>
+#include <thread>
+
+namespace proa::detail {
+namespace {
+
+TEST(PostQueue, WakesALoopThatSleepsOnce) {
+  PostQueue queue;
+  int wakes = 0;
+  const auto wake = [&wakes] { ++wakes; };
+  queue.push([] {}, wake);
+  EXPECT_EQ(wakes, 0);
+  EXPECT_EQ(queue.run(2), 1U);
+  ASSERT_TRUE(queue.try_sleep());
+  queue.push([] {}, wake);
+  queue.push([] {}, wake);
+  EXPECT_EQ(wakes, 1);
+}
+
+// A socket or a timer may wake the loop first. If the task then ends the runtime, a wake that is
+// still under way would write to a closed file.
+TEST(PostQueue, WaitsForAWakeWhoseTaskHasRun) {
+  PostQueue queue;
+  ASSERT_TRUE(queue.try_sleep());
+  std::promise<void> wake_began;
+  std::promise<void> task_ran;
+  std::atomic<bool> wake_returned = false;
+  const auto wake = [&] {
+    wake_began.set_value();
+    task_ran.get_future().wait();
+    wake_returned = true;
+  };
+  const std::jthread sender{[&] { queue.push([&] { task_ran.set_value(); }, wake); }};
+  wake_began.get_future().wait();
+  EXPECT_EQ(queue.run(1), 1U);
+  queue.wait_for_wakes();
+  EXPECT_TRUE(wake_returned);
+}
+
+}  // namespace
+}  // namespace proa::detail
