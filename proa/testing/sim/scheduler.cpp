@@ -16,6 +16,15 @@ Scheduler::Scheduler(std::uint64_t seed, TapeDeck* deck)
   if (deck != nullptr) deck->watch(&now_, &events_run_);
 }
 
+Scheduler::~Scheduler() {
+  while (!near_.empty() || !heap_.empty()) {
+    std::vector<Item>& items = near_.empty() ? heap_ : near_;
+    const EventId event = items.back().event;
+    items.pop_back();
+    cancel(event);
+  }
+}
+
 EventId Scheduler::at(Instant due, std::uint32_t tag, Fn<void()> task) {
   std::uint32_t slot = 0;
   if (free_slots_.empty()) {

@@ -23,6 +23,10 @@ class Scheduler {
  public:
   /// `deck` records or plays every decision. It must outlive the scheduler.
   explicit Scheduler(std::uint64_t seed, TapeDeck* deck = nullptr);
+  /// Drops the events that are left. What they own may still cancel and schedule events.
+  ~Scheduler();
+  Scheduler(Scheduler&&) = default;
+  Scheduler& operator=(Scheduler&&) = default;
 
   Instant now() const { return now_; }
   Choices& random() { return random_; }

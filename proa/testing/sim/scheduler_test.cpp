@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <memory>
 #include <string>
 
 namespace proa::testing {
@@ -22,6 +23,24 @@ TEST(Scheduler, RunsEventsInTheOrderOfTheirTimeThenOfTheirScheduling) {
 
   EXPECT_EQ(ran, "abc");
   EXPECT_EQ(scheduler.now().since_start, 2ms);
+}
+
+// An event may be the last owner of a simulated process, which cancels its next turn when it ends.
+TEST(Scheduler, StillWorksWhileItDropsTheEventsThatAreLeft) {
+  std::string dropped;
+  {
+    Scheduler scheduler{1};
+    const auto owning = [](auto at_end) {
+      return [owned = std::shared_ptr<void>{nullptr, [at_end](void*) { at_end(); }}] {};
+    };
+    const EventId first = scheduler.after(1ms, 0, owning([&] { dropped += 'a'; }));
+    scheduler.after(2ms, 0, owning([&, first] {
+                      scheduler.cancel(first);
+                      EXPECT_TRUE(scheduler.empty());
+                      scheduler.after(1ms, 0, owning([&] { dropped += 'b'; }));
+                    }));
+  }
+  EXPECT_EQ(dropped, "ab");
 }
 
 TEST(Scheduler, DoesNotRunWhatWasCancelled) {
