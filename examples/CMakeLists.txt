@@ -56,6 +56,9 @@ if(PROA_TESTS)
              ${CMAKE_CURRENT_SOURCE_DIR}/${example}_test.py $<TARGET_FILE:${example}>)
     set_tests_properties(examples.${example} PROPERTIES TIMEOUT 300)
   endforeach()
+  if(PROA_SANITIZE)  # its simulations take ten times as long
+    set_tests_properties(examples.waiting_room PROPERTIES TIMEOUT 3000)
+  endif()
   add_test(NAME examples.go_member COMMAND ${Python3_EXECUTABLE}
            ${CMAKE_CURRENT_SOURCE_DIR}/go_member_test.py $<TARGET_FILE:go_member>
            ${CMAKE_CURRENT_SOURCE_DIR}/go_server.go ${PROJECT_SOURCE_DIR}/interop/go_peer)
