@@ -15,8 +15,8 @@ namespace proa::detail {
 
 /// The tasks that other threads post to the loop. The first post to a sleeping loop must wake it; a
 /// loop that is awake looks here before it sleeps. Senders limit the posts they have in flight (an
-/// inbox one, a lane one per task), so kPostsMax only catches a bug. Threads: push from any, the
-/// rest on the loop.
+/// inbox one, a lane one per task), so kPostsMax only catches a bug. Threads: push, push_all and
+/// wait_for_wakes from any, the rest on the loop.
 class PostQueue {
  public:
   /// Calls `wake` if the loop sleeps. It holds no lock then, or the loop would wait again at once.
