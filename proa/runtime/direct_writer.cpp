@@ -78,7 +78,7 @@ std::optional<int> DirectWriter::write(const UniqueFd& file, std::uint64_t offse
   bool began = false;
   while (left > 0) {
     ByteView part = pieces.front();
-    if (needs_copy) part = copier.fill({buffer_.get(), std::min(left, buffer_bytes_)});
+    if (needs_copy) part = copier.fill(buffer_.first(std::min(left, buffer_.size())));
     const int failed = write_all(fd_.get(), offset, part, began);
     if (failed == EINVAL && !began) {
       impossible_ = true;
@@ -93,8 +93,8 @@ std::optional<int> DirectWriter::write(const UniqueFd& file, std::uint64_t offse
 
 void DirectWriter::release() {
   fd_ = UniqueFd{};
-  buffer_.reset();
-  buffer_bytes_ = 0;
+  mapping_.reset();
+  buffer_ = {};
 }
 
 /// Opens the same file again, even if it was renamed.
@@ -105,14 +105,21 @@ bool DirectWriter::open(const UniqueFd& file) {
   return fd_.valid();
 }
 
+/// Not from the allocator: its pages may be scattered ones already, and the advice would stay on
+/// them when the program uses them for something else.
 void DirectWriter::make_buffer(std::size_t bytes) {
-  if (bytes <= buffer_bytes_) return;
+  if (bytes <= buffer_.size()) return;
+  void* start =
+      ::mmap(nullptr, kMappingBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (start == MAP_FAILED) throw std::bad_alloc{};
+  mapping_.reset(start);
+  std::size_t room = kMappingBytes;
+  std::align(kBufferBytesMax, kBufferBytesMax, start, room);
   const bool is_huge = bytes > kScatteredMax;
-  buffer_bytes_ = is_huge ? kBufferBytesMax : std::bit_ceil(bytes);
-  buffer_.reset(static_cast<std::byte*>(
-      std::aligned_alloc(is_huge ? kBufferBytesMax : kBlockBytes, buffer_bytes_)));
-  if (buffer_ == nullptr) throw std::bad_alloc{};
-  if (is_huge) ::madvise(buffer_.get(), buffer_bytes_, MADV_HUGEPAGE);  // without it only slower
+  buffer_ = {static_cast<std::byte*>(start), is_huge ? kBufferBytesMax : kScatteredMax};
+  ::madvise(start, kBufferBytesMax, is_huge ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);  // only advice
 }
+
+void DirectWriter::Unmap::operator()(void* mapping) const { ::munmap(mapping, kMappingBytes); }
 
 }  // namespace proa::detail

@@ -9,6 +9,7 @@
 
 #include <csignal>
 #include <filesystem>
+#include <fstream>
 #include <string>
 
 #include "proa/runtime/detail/temporary_directory.hpp"
@@ -142,6 +143,26 @@ TEST_F(PosixFiles, WholeBlocksOfMoreThanOneBufferArriveInOrder) {
   ASSERT_TRUE(file->write_at(0, view_of(text)));
 
   EXPECT_EQ(content_of("a"), text);
+}
+
+/// The mappings of this process for which the kernel was asked to use huge pages.
+std::size_t huge_mappings() {
+  std::ifstream mappings{"/proc/self/smaps"};
+  std::size_t count = 0;
+  for (std::string line; std::getline(mappings, line);) {
+    if (line.starts_with("VmFlags:") && line.find(" hg") != std::string::npos) ++count;
+  }
+  return count;
+}
+
+// There a few bytes of the program would take a whole huge page.
+TEST_F(PosixFiles, LeaveNoAdviceForHugePagesOnTheMemoryOfTheAllocator) {
+  const std::size_t before = huge_mappings();
+  for (const char* const name :
+       {"a", "b"}) {  // once it has freed 8 MiB, glibc keeps smaller blocks
+    ASSERT_TRUE(create(name)->write_at(0, view_of(std::string(std::size_t{8} << 20, 'x'))));
+    EXPECT_EQ(huge_mappings(), before) << name;
+  }
 }
 
 TEST_F(PosixFiles, AlignedMemoryIsWrittenFromWhereItIs) {

@@ -2,9 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <cstdlib>
 #include <memory>
-#include <new>
 #include <optional>
 #include <span>
 
@@ -35,8 +33,10 @@ class DirectWriter {
   /// scattered pages.
   static constexpr std::size_t kBufferBytesMax = std::size_t{2} << 20;
   static constexpr std::size_t kScatteredMax = std::size_t{16} << 10;
-  struct Free {
-    void operator()(std::byte* memory) const { std::free(memory); }
+  /// Twice the buffer, so that a huge page fits at any address. Untouched pages take no memory.
+  static constexpr std::size_t kMappingBytes = 2 * kBufferBytesMax;
+  struct Unmap {
+    void operator()(void* mapping) const;
   };
 
   bool open(const UniqueFd& file);
@@ -44,8 +44,8 @@ class DirectWriter {
 
   UniqueFd fd_;
   bool impossible_ = false;
-  std::unique_ptr<std::byte, Free> buffer_;
-  std::size_t buffer_bytes_ = 0;
+  std::unique_ptr<void, Unmap> mapping_;
+  std::span<std::byte> buffer_;  ///< in mapping_
 };
 
 }  // namespace proa::detail
