@@ -5,6 +5,7 @@ option(PROA_PROGRAM "Build the program `proa`, a replicated key-value server" ${
 option(PROA_INSTALL "Prepare what `cmake --install` installs" ${PROJECT_IS_TOP_LEVEL})
 option(PROA_TESTS "Build the program, tests, benchmarks and interoperability programs" ${PROJECT_IS_TOP_LEVEL})
 option(PROA_TLS "Encrypt connections between servers, with OpenSSL" ON)
+option(PROA_JEMALLOC "The program `proa` allocates its memory with jemalloc, if that is installed" ON)
 option(PROA_WERROR "Treat warnings in our own code as errors" ${PROA_TESTS})
 option(PROA_MUTANTS "Compile in the known bugs that the simulator must find (test only)" OFF)
 option(PROA_FUZZ "Build the fuzzers of the parsers, which needs clang" OFF)

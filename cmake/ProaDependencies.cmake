@@ -45,6 +45,10 @@ endif()
 if(NOT PROA_HEADERS_ONLY AND (PROA_PROGRAM OR PROA_TESTS))
   find_package(tomlplusplus QUIET)                           # tomlplusplus::tomlplusplus
 endif()
+# A sanitizer has an allocator of its own.
+if(PROA_JEMALLOC AND NOT PROA_SANITIZE AND (PROA_PROGRAM OR PROA_TESTS))
+  pkg_check_modules(jemalloc QUIET IMPORTED_TARGET jemalloc>=5.2)  # PkgConfig::jemalloc
+endif()
 
 if(PROA_TESTS)
   find_package(fmt REQUIRED)                                 # fmt::fmt

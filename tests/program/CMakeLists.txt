@@ -1,8 +1,13 @@
 # Processes of the program, used as by people and scripts.
 if(TARGET proa)
   find_package(Python3 COMPONENTS Interpreter REQUIRED)
+  set(with_jemalloc "")
+  if(TARGET PkgConfig::jemalloc)
+    set(with_jemalloc Jemalloc)
+  endif()
   foreach(suite CommandLine InvalidConfig RefusedStarts Signals FailingDisk FullDisk UnusualDisk
-                Bootstrap MalformedBytes Connections Administration Recovery Backup Demo)
+                Bootstrap MalformedBytes Connections Administration Recovery Backup Demo
+                ${with_jemalloc})
     add_test(NAME program.${suite}
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/program_test.py
                      $<TARGET_FILE:proa> ${suite})

@@ -648,6 +648,15 @@ class MalformedBytes(ProgramTest):
         self.assertEqual(client("GET", "k"), "v")
 
 
+class Jemalloc(ProgramTest):
+    def test_it_allocates_for_the_program_and_returns_freed_memory_on_a_thread_of_its_own(self):
+        as_json = {"MALLOC_CONF": "stats_print:true,stats_print_opts:J"}
+        jemalloc = json.loads(self.run_program("version", environment=as_json).stderr)["jemalloc"]
+        self.assertGreater(jemalloc["stats.arenas"]["0"]["small"]["nrequests"], 100)
+        self.assertTrue(jemalloc["opt"]["background_thread"])
+        self.assertEqual(jemalloc["opt"]["dirty_decay_ms"], 1000)
+
+
 class Connections(ProgramTest):
     def test_localhost_is_both_loopback_addresses(self):
         cluster = self.cluster(size=1)
