@@ -13,7 +13,7 @@ from tables import Bar, table
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
 sys.path[:0] = [str(TESTS), str(TESTS / "program")]
-from servers import Cluster  # noqa: E402
+from servers import Cluster, Process  # noqa: E402
 
 # Ten thousand keys of one kibibyte: the state reaches its size in the first third.
 LOAD = ("-c", "50", "-d", "1024", "-r", "10000", "-t", "set", "-l", "-q")
@@ -22,23 +22,25 @@ PAUSES = 3  # between two restarts of the other one
 Peaks = dict[str, list[float]]  # MiB in each third of the run, by role of the server
 
 
+def mebibytes(server: Process, field: str) -> float:
+    """`field`: VmRSS for the resident memory, VmHWM for its peak."""
+    status = pathlib.Path(f"/proc/{server.child.pid}/status").read_text(encoding="ascii")
+    return int(next(line.split()[1] for line in status.splitlines() if line.startswith(field))) / 1024
+
+
 class Peak:
     """The greatest resident memory of a server since `begin`, in MiB, also of processes that have ended."""
 
     def __init__(self, cluster: Cluster, name: str) -> None:
         self.cluster, self.name, self.ended = cluster, name, 0.0
 
-    def folder(self) -> pathlib.Path:
-        return pathlib.Path("/proc") / str(self.cluster.running[self.name].child.pid)
-
     def begin(self) -> None:
         self.ended = 0.0
-        (self.folder() / "clear_refs").write_text("5", encoding="ascii")  # resets VmHWM
+        process = self.cluster.running[self.name].child.pid
+        pathlib.Path(f"/proc/{process}/clear_refs").write_text("5", encoding="ascii")  # resets VmHWM
 
     def so_far(self) -> float:
-        status = (self.folder() / "status").read_text(encoding="ascii")
-        kibibytes = next(line.split()[1] for line in status.splitlines() if line.startswith("VmHWM"))
-        return max(self.ended, int(kibibytes) / 1024)
+        return max(self.ended, mebibytes(self.cluster.running[self.name], "VmHWM"))
 
     def restart(self) -> None:
         self.ended = self.so_far()

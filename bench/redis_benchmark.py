@@ -29,13 +29,13 @@ class Test:
 
     name: str
     words: tuple[str, ...]
-    requests: int  # about two seconds
+    requests: int  # half a second: the speed of the machine changes within seconds
     share: float
 
 
-TESTS = (Test("SET", ("-t", "set"), 100_000, 0.85),
-         Test("SET, -P 16", ("-t", "set", "-P", "16"), 800_000, 0.5),
-         Test("GET", ("-t", "get"), 200_000, 1.0))
+TESTS = (Test("SET", ("-t", "set"), 20_000, 0.85),
+         Test("SET, -P 16", ("-t", "set", "-P", "16"), 160_000, 0.5),
+         Test("GET", ("-t", "get"), 40_000, 1.0))
 Rates = dict[str, dict[str, list[float]]]  # requests a second, by name of the test and of the server
 
 

@@ -6,7 +6,7 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, server, start,
-memory and failover. Programs that are compared run in turn, so that other load affects all of them.
+memory, restores and failover. Programs that are compared run in turn, so that other load affects all of them.
 --quick takes about a minute. --docs also writes tables, bars and a plot to docs/. The second line of
 options is for writes and machine; --against also measures the programs of another build. The exit status is
 1 only if a command failed.
@@ -24,6 +24,7 @@ import machine
 import memory
 import plot
 import redis_benchmark
+import restores
 import tables
 import tenfold
 import writes
@@ -90,8 +91,8 @@ def measure_server(arguments):
         return [], redis_benchmark.server_bars(None)
     with folder_for(arguments, "server") as folder:
         rates = redis_benchmark.measure(arguments.binaries / "proa", folder,
-                                        rounds=1 if arguments.quick else 5,
-                                        share_of_requests=0.1 if arguments.quick else 1)
+                                        rounds=1 if arguments.quick else 25,
+                                        share_of_requests=0.5 if arguments.quick else 1)
     return (["Requests a second; every server syncs each write:",
              redis_benchmark.server_table(rates)], redis_benchmark.server_bars(rates))
 
@@ -117,6 +118,16 @@ def measure_memory(arguments):
              memory.memory_table(peaks)], [memory.memory_bar(peaks)])
 
 
+def measure_restores(arguments):
+    if why := memory.missing():
+        return [], [restores.restores_bar(None, why)]
+    with folder_for(arguments, "restores") as folder:
+        steps = restores.measure(arguments.binaries / "proa", folder,
+                                 keys=20_000 if arguments.quick else 200_000,
+                                 snapshots=2 if arguments.quick else 6)
+    return [restores.restores_table(steps)], [restores.restores_bar(steps)]
+
+
 def measure_failover(arguments):
     with folder_for(arguments, "failover") as folder:
         seconds = failover.measure(arguments.binaries / "proa", folder, rounds=3 if arguments.quick else 20)
@@ -125,7 +136,7 @@ def measure_failover(arguments):
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "tenfold": measure_tenfold,
          "server": measure_server, "start": measure_start, "memory": measure_memory,
-         "failover": measure_failover}
+         "restores": measure_restores, "failover": measure_failover}
 
 
 def parse_arguments():

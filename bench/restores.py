@@ -1,0 +1,72 @@
+"""Memory of a follower that restores one snapshot of the leader after another."""
+
+from __future__ import annotations
+
+import pathlib
+import signal
+import subprocess
+import sys
+import time
+from typing import NamedTuple
+
+from memory import mebibytes
+from tables import Bar, table
+
+TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
+sys.path[:0] = [str(TESTS), str(TESTS / "program")]
+from servers import Cluster  # noqa: E402
+
+VALUE_BYTES = 1024
+MISSED_WRITES = 50_000  # more than the leader keeps behind a snapshot and the follower's socket holds
+IDLE_SECONDS = 2  # the allocator returns memory that was free for one
+
+
+class Step(NamedTuple):
+    """The follower's memory in MiB: after a step, and its peak so far."""
+
+    name: str
+    resident: float
+    peak: float
+
+
+def write(port: int, keys: int, requests: int) -> None:
+    words = ("-p", port, "-c", 50, "-P", 16, "-d", VALUE_BYTES, "-r", keys, "-n", requests, "-t", "set", "-q")
+    subprocess.run(["redis-benchmark", *map(str, words)], check=True, stdout=subprocess.DEVNULL)
+
+
+def measure(program: pathlib.Path, folder: pathlib.Path, keys: int, snapshots: int) -> list[Step]:
+    cluster = Cluster(program, folder)
+    try:
+        cluster.start_all()
+        leader = cluster.wait_leader()
+        follower = next(server for name, server in cluster.running.items() if name != leader)
+        port, client = cluster.member(leader).clients, cluster.client(leader)
+
+        def step(name: str) -> Step:
+            time.sleep(IDLE_SECONDS)
+            return Step(name, mebibytes(follower, "VmRSS"), mebibytes(follower, "VmHWM"))
+
+        write(port, keys, 5 * keys)  # random keys: all but 1 % of them exist then
+        steps = [step(f"{keys:,} keys of {VALUE_BYTES} bytes")]
+        for number in range(1, snapshots + 1):
+            follower.signal(signal.SIGSTOP)
+            write(port, keys, MISSED_WRITES)
+            client("SAVE")
+            follower.signal(signal.SIGCONT)
+            follower.wait_line("restored a snapshot")
+            steps.append(step(f"snapshot {number}"))
+        client("FLUSHALL")
+        return [*steps, step("`FLUSHALL`")]
+    finally:
+        cluster.close()
+
+
+def restores_table(steps: list[Step]) -> str:
+    return table(("Memory of the follower after", "MiB", "Peak so far"),
+                 [(step.name, f"{step.resident:.0f}", f"{step.peak:.0f}") for step in steps])
+
+
+def restores_bar(steps: list[Step] | None, why: str = "") -> Bar:
+    """Without steps: the bar that was skipped."""
+    growth = steps[-1].peak / steps[1].peak if steps else None
+    return Bar("memory: peak of all restores / peak of the first", 1.1, growth, at_most=True, why=why)
