@@ -105,8 +105,8 @@ bool DirectWriter::open(const UniqueFd& file) {
   return fd_.valid();
 }
 
-/// Not from the allocator: its pages may be scattered ones already, and the advice would stay on
-/// them when the program uses them for something else.
+/// Not from the allocator: its memory may have scattered pages already, and MADV_HUGEPAGE would
+/// stay on that memory when the program uses it for something else.
 void DirectWriter::make_buffer(std::size_t bytes) {
   if (bytes <= buffer_.size()) return;
   void* start =

@@ -155,11 +155,11 @@ std::size_t huge_mappings() {
   return count;
 }
 
-// There a few bytes of the program would take a whole huge page.
+// With that advice, a few bytes that the program allocates would take a whole huge page.
 TEST_F(PosixFiles, LeaveNoAdviceForHugePagesOnTheMemoryOfTheAllocator) {
   const std::size_t before = huge_mappings();
-  for (const char* const name :
-       {"a", "b"}) {  // once it has freed 8 MiB, glibc keeps smaller blocks
+  // Once glibc has freed 8 MiB, it keeps smaller blocks for later.
+  for (const char* const name : {"a", "b"}) {
     ASSERT_TRUE(create(name)->write_at(0, view_of(std::string(std::size_t{8} << 20, 'x'))));
     EXPECT_EQ(huge_mappings(), before) << name;
   }
