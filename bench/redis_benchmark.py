@@ -29,7 +29,7 @@ class Test:
 
     name: str
     words: tuple[str, ...]
-    requests: int  # half a second: the speed of the machine changes within seconds
+    requests: int  # less than a second: the speed of the machine changes within seconds
     share: float
 
 

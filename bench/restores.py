@@ -14,11 +14,11 @@ from tables import Bar, table
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
 sys.path[:0] = [str(TESTS), str(TESTS / "program")]
-from servers import Cluster  # noqa: E402
+from servers import Client, Cluster, Process  # noqa: E402
 
 VALUE_BYTES = 1024
 MISSED_WRITES = 50_000  # more than the leader keeps behind a snapshot and the follower's socket holds
-IDLE_SECONDS = 2  # the allocator returns memory that was free for one
+IDLE_SECONDS = 2  # the allocator returns freed memory within about one
 
 
 class Step(NamedTuple):
@@ -32,6 +32,16 @@ class Step(NamedTuple):
 def write(port: int, keys: int, requests: int) -> None:
     words = ("-p", port, "-c", 50, "-P", 16, "-d", VALUE_BYTES, "-r", keys, "-n", requests, "-t", "set", "-q")
     subprocess.run(["redis-benchmark", *map(str, words)], check=True, stdout=subprocess.DEVNULL)
+
+
+def applied_index(client: Client) -> int:
+    return int(client("INFO", "raft").partition("raft_applied_index:")[2].split()[0])
+
+
+def wait_for_restore(follower: Process, index: int) -> None:
+    """Skips older snapshots, which the leader may send first. The line ends with TERM/INDEX."""
+    while int(follower.wait_line("restored a snapshot").rpartition("/")[2]) < index:
+        pass
 
 
 def measure(program: pathlib.Path, folder: pathlib.Path, keys: int, snapshots: int) -> list[Step]:
@@ -51,9 +61,10 @@ def measure(program: pathlib.Path, folder: pathlib.Path, keys: int, snapshots: i
         for number in range(1, snapshots + 1):
             follower.signal(signal.SIGSTOP)
             write(port, keys, MISSED_WRITES)
+            applied = applied_index(client)
             client("SAVE")
             follower.signal(signal.SIGCONT)
-            follower.wait_line("restored a snapshot")
+            wait_for_restore(follower, applied)
             steps.append(step(f"snapshot {number}"))
         client("FLUSHALL")
         return [*steps, step("`FLUSHALL`")]
@@ -66,7 +77,11 @@ def restores_table(steps: list[Step]) -> str:
                  [(step.name, f"{step.resident:.0f}", f"{step.peak:.0f}") for step in steps])
 
 
-def restores_bar(steps: list[Step] | None, why: str = "") -> Bar:
-    """Without steps: the bar that was skipped."""
-    growth = steps[-1].peak / steps[1].peak if steps else None
-    return Bar("memory: peak of all restores / peak of the first", 1.1, growth, at_most=True, why=why)
+def restores_bars(steps: list[Step] | None, why: str = "") -> list[Bar]:
+    """Without steps: the bars that were skipped."""
+    peak = kept = None
+    if steps:
+        before, first, last = steps[0], steps[1], steps[-2]
+        peak, kept = last.peak / first.peak, last.resident / before.resident
+    return [Bar("memory: peak of all restores / peak of the first", 1.1, peak, at_most=True, why=why),
+            Bar("memory: after the last restore / before the first", 1.25, kept, at_most=True, why=why)]

@@ -120,12 +120,12 @@ def measure_memory(arguments):
 
 def measure_restores(arguments):
     if why := memory.missing():
-        return [], [restores.restores_bar(None, why)]
+        return [], restores.restores_bars(None, why)
     with folder_for(arguments, "restores") as folder:
         steps = restores.measure(arguments.binaries / "proa", folder,
                                  keys=20_000 if arguments.quick else 200_000,
                                  snapshots=2 if arguments.quick else 6)
-    return [restores.restores_table(steps)], [restores.restores_bar(steps)]
+    return [restores.restores_table(steps)], restores.restores_bars(steps)
 
 
 def measure_failover(arguments):
