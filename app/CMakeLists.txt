@@ -7,10 +7,7 @@ proa_executable(proa
   DEPS    cli
   SOURCES main.cpp)
 
-if(TARGET PkgConfig::jemalloc)
+if(TARGET PkgConfig::proa_jemalloc)
   target_sources(proa PRIVATE jemalloc_options.cpp)
-  target_link_libraries(proa PRIVATE PkgConfig::jemalloc)
-elseif(PROA_JEMALLOC AND NOT PROA_SANITIZE)
-  message(STATUS "The program proa may keep several copies of its data in memory without jemalloc, which "
-                 "pkg-config does not find (Debian: libjemalloc-dev)")
+  target_link_libraries(proa PRIVATE PkgConfig::proa_jemalloc)
 endif()

@@ -46,8 +46,14 @@ if(NOT PROA_HEADERS_ONLY AND (PROA_PROGRAM OR PROA_TESTS))
   find_package(tomlplusplus QUIET)                           # tomlplusplus::tomlplusplus
 endif()
 # A sanitizer has an allocator of its own.
-if(PROA_JEMALLOC AND NOT PROA_SANITIZE AND (PROA_PROGRAM OR PROA_TESTS))
-  pkg_check_modules(jemalloc QUIET IMPORTED_TARGET jemalloc>=5.2)  # PkgConfig::jemalloc
+if(PROA_JEMALLOC AND (PROA_PROGRAM OR PROA_TESTS)
+   AND NOT PROA_SANITIZE AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize=")
+  # Not PkgConfig::jemalloc, which a project that contains Proa may have.
+  pkg_check_modules(proa_jemalloc QUIET IMPORTED_TARGET jemalloc>=5.2)  # PkgConfig::proa_jemalloc
+  if(NOT TARGET PkgConfig::proa_jemalloc)
+    message(STATUS "Proa: with glibc the program keeps copies of its data in memory without jemalloc, "
+                   "which pkg-config does not find (Debian: libjemalloc-dev)")
+  endif()
 endif()
 
 if(PROA_TESTS)

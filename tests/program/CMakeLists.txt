@@ -2,7 +2,7 @@
 if(TARGET proa)
   find_package(Python3 COMPONENTS Interpreter REQUIRED)
   set(with_jemalloc "")
-  if(TARGET PkgConfig::jemalloc)
+  if(TARGET PkgConfig::proa_jemalloc)
     set(with_jemalloc Jemalloc)
   endif()
   foreach(suite CommandLine InvalidConfig RefusedStarts Signals FailingDisk FullDisk UnusualDisk

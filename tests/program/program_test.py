@@ -649,7 +649,7 @@ class MalformedBytes(ProgramTest):
 
 
 class Jemalloc(ProgramTest):
-    def test_it_allocates_for_the_program_and_returns_freed_memory_on_a_thread_of_its_own(self):
+    def test_it_allocates_for_the_program_with_the_options_of_the_program(self):
         as_json = {"MALLOC_CONF": "stats_print:true,stats_print_opts:J"}
         jemalloc = json.loads(self.run_program("version", environment=as_json).stderr)["jemalloc"]
         self.assertGreater(jemalloc["stats.arenas"]["0"]["small"]["nrequests"], 100)
