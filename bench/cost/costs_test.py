@@ -27,8 +27,6 @@ TOLERANCES = {
     "syncs_per_command": 25,
     "instructions_per_command": 15,
 }
-# With 16 clients the run ends while the log may or may not prepare its next segment.
-UNSTABLE = {("16", "disk_bytes_per_payload_byte")}
 # Rounds of two runs under valgrind. Their difference is free of the instructions of the start.
 COUNTED_ROUNDS = {1: (100, 1100), 256: (20, 120)}
 TRIES = 5
@@ -60,8 +58,7 @@ def measured(program):
     figures = {}
     for row in map(json.loads, done.stdout.splitlines()):
         clients = str(row["clients"])
-        figures[clients] = {name: round(row[name], 3) for name in TOLERANCES
-                            if name in row and (clients, name) not in UNSTABLE}
+        figures[clients] = {name: round(row[name], 3) for name in TOLERANCES if name in row}
     if shutil.which("valgrind"):
         for clients in COUNTED_ROUNDS:
             figures[str(clients)]["instructions_per_command"] = instructions(program, clients)

@@ -1,7 +1,6 @@
 #include "proa/store/wal.hpp"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "proa/store/detail/directory.hpp"
@@ -11,10 +10,8 @@ namespace proa {
 namespace {
 
 constexpr std::size_t kPlacesMax = 64;  // batches looked up at once
-/// The zeros of the next segment begin after this part of the newest one, and end as long before.
-constexpr std::uint64_t kZerosBegin = 16;
-/// From this size on, a write of zeros takes longer than the file system's metadata in a sync.
-constexpr std::uint64_t kBatchWithoutZeros = std::uint64_t{64} << 10;
+/// The next segment gets its space once one of so many parts of the newest one is used.
+constexpr std::uint64_t kNextSegmentAfter = 16;
 constexpr int kReadsMax = 8;  // tries of a read whose segments are recycled meanwhile
 
 }  // namespace
@@ -97,22 +94,17 @@ Result<bool> Wal::prepare_step() {
   return prepare_next_segment();
 }
 
-/// The next segment gets its zeros while the newest one fills. All at once they would hold up the
-/// log's own writes. Large batches do without zeros.
 Result<bool> Wal::prepare_next_segment() {
-  const auto [room, segment, batch] = shared_->work.with([](const auto& work) {
-    return std::tuple{work.room, work.data_bytes, work.mean_batch_bytes};
-  });
+  const auto [room, segment] =
+      shared_->work.with([](const auto& work) { return std::pair{work.room, work.data_bytes}; });
   store::SpareSegments& spares = *shared_->spares;
   const std::uint64_t used = segment - std::min(room, segment);
-  const bool is_ready = used < segment / kZerosBegin || spares.ready() > 0;
+  const bool is_ready = used < segment / kNextSegmentAfter || spares.ready() > 0;
   const bool has_space = is_ready || spares.has_begun() || has_space_for_segment();
   const bool is_full = !has_space && room < segment / 2;
   shared_->work.with([&](auto& work) { work.is_full = is_full; });
   if (is_ready || !has_space) return false;
-  if (!spares.has_begun()) PROA_TRY(spares.begin());
-  if (batch >= kBatchWithoutZeros) return spares.fill(0);
-  return spares.fill(used + used / (kZerosBegin - 1));
+  return spares.prepare();
 }
 
 /// One more stays free for snapshots, terms and the program's log.

@@ -24,7 +24,7 @@ struct WalOptions {
 /// Counts since the log was opened.
 struct WalCounters {
   std::uint64_t batches = 0;
-  std::uint64_t written_bytes = 0;  ///< whole blocks
+  std::uint64_t written_bytes = 0;  ///< whole blocks, without zero_bytes
   std::uint64_t rolls = 0;          ///< new segments
   std::uint64_t rolls_into_recycled = 0;
   std::uint64_t rolls_unprepared = 0;  ///< new segments that a write had to create itself
@@ -34,6 +34,7 @@ struct WalCounters {
   std::uint64_t footers = 0;           ///< written
   std::uint64_t torn_tails = 0;        ///< 1 if open() cut a batch that a crash had interrupted
   std::uint64_t tails_copied = 0;  ///< 1 if open() copied the newest segment after a failed sync
+  std::uint64_t zero_bytes = 0;  ///< zeros in the blocks after a batch, which later ones overwrite
 };
 
 /// The log on disk, in append-only segments. write() is one batch: one write call and one sync. It

@@ -16,13 +16,11 @@ class WalSizes : public WalDamage {
     }
     return paths;
   }
-  /// The bytes that the log writes to spares when it prepares everything.
-  std::uint64_t zeros_written() {
+  std::uint64_t bytes_written(Fn<void()> action) {
     std::uint64_t bytes = 0;
-    files_->set_on_change([&](const testing::DiskOperation& operation) {
-      if (operation.path.ends_with(".spare")) bytes += operation.bytes;
-    });
-    prepare_all();
+    files_->set_on_change(
+        [&](const testing::DiskOperation& operation) { bytes += operation.bytes; });
+    action();
     files_->set_on_change(nullptr);
     return bytes;
   }
@@ -138,28 +136,88 @@ TEST_F(WalSizes, AreFreedWhenTheDiskFills) {
   EXPECT_EQ(spares().size(), 2U);
 }
 
-// Given a log whose newest segment fills, then the next one gets its zeros at the same pace.
-TEST_F(WalSizes, GetTheirZerosWhileTheSegmentBeforeFills) {
+TEST_F(WalSizes, StartWithoutZeros) {
+  segment_bytes_ = std::uint64_t{8} << 20;
+  files_ = std::make_shared<SimFileSystem>(disk_);
+  Wal log(files_, kDirectory, {.segment_bytes = segment_bytes_});
+  EXPECT_EQ(bytes_written([&] { ASSERT_TRUE(log.open()); }), 2 * kBlock);  // the header
+  EXPECT_GE(disk_->bytes_used(), segment_bytes_);
+}
+
+// Each block gets its zeros at most once, and none lie beyond the segment.
+TEST_F(WalSizes, GetZerosAheadOfSmallBatches) {
   segment_bytes_ = std::uint64_t{8} << 20;
   start();
-  const std::uint64_t eighth = segment_bytes_ / 8 / kBlock;
-  std::uint64_t last = eighth / 4;
-  write(1, last);
-  EXPECT_EQ(zeros_written(), 0U);
-  EXPECT_EQ(spares().size(), 0U);
-
-  std::uint64_t all = 0;
-  for (int part = 0; part < 7; ++part) {
-    write(last + 1, last + eighth);
-    last += eighth;
-    const std::uint64_t zeros = zeros_written();
-    EXPECT_GE(zeros, segment_bytes_ / 9);
-    EXPECT_LE(zeros, segment_bytes_ / 5);
-    all += zeros;
-  }
-  write(last + 1, last + eighth / 2);
-  EXPECT_EQ(all + zeros_written(), segment_bytes_);
+  EXPECT_EQ(bytes_written([&] { write(1, 1); }), 49 * kBlock);
+  EXPECT_EQ(bytes_written([&] { write(2, 49); }), 48 * kBlock);
+  EXPECT_EQ(bytes_written([&] { write(50, 50); }), 49 * kBlock);
+  const std::uint64_t batches = segment_bytes_ / kBlock - 3;
+  write(51, batches);
+  EXPECT_EQ(log_->counters().rolls, 1U);
+  EXPECT_EQ(log_->counters().zero_bytes, (batches + 1 - 42) * kBlock);  // 42 batches had none
+  EXPECT_EQ(content(0).size(), segment_bytes_);
+  EXPECT_EQ(bytes_written([&] { prepare_all(); }), 0U);
   EXPECT_EQ(spares().size(), 1U);
+  const std::uint64_t zeros = log_->counters().zero_bytes;
+  write(batches + 1, batches + 1);  // to the next segment
+  EXPECT_EQ(log_->counters().zero_bytes - zeros, 48 * kBlock);
+}
+
+TEST_F(WalSizes, GetZerosOnlyAfterTheLogWhenItIsOpenedAgain) {
+  segment_bytes_ = std::uint64_t{8} << 20;
+  start();
+  write(1, 10);
+  restart();
+  write(11, 60);
+  EXPECT_EQ(log_->counters().zero_bytes, 2 * 48 * kBlock);
+  restart();
+  EXPECT_EQ(log_->read({{1}, {60}}, SIZE_MAX).value().size(), 60U);
+}
+
+// Also if the log was opened again while the recycled file waited.
+TEST_F(WalSizes, GetNoZerosWhenRecycled) {
+  for (const bool restarts : {false, true}) {
+    disk_ = std::make_shared<SimDisk>(testing::SimDiskOptions{}, 1);
+    start();
+    write(1, kBatches + 1);
+    ASSERT_TRUE(log_->truncate_prefix(LogIndex{kBatches}));
+    prepare_all();
+    if (restarts) restart();
+    write(kBatches + 2, 2 * kBatches);
+    ASSERT_EQ(log_->counters().rolls_into_recycled, 1U);
+    EXPECT_EQ(bytes_written([&] { write(2 * kBatches + 1, 2 * kBatches + 10); }), 10 * kBlock);
+    stop();
+  }
+}
+
+TEST_F(WalSizes, AreRecycledBeforeAReservedFileIsUsed) {
+  start();
+  write(1, kBatches + 2);
+  prepare_all();
+  ASSERT_EQ(spares().size(), 1U);
+  ASSERT_TRUE(log_->truncate_prefix(LogIndex{kBatches}));
+  prepare_all();
+  write(kBatches + 3, 2 * kBatches);
+  EXPECT_EQ(log_->counters().rolls_into_recycled, 1U);
+}
+
+// A large batch would overwrite them at once.
+TEST_F(WalSizes, GetZerosOnlyWhileMostBatchesAreSmall) {
+  constexpr std::size_t kLarge = 200'000;
+  segment_bytes_ = std::uint64_t{8} << 20;
+  start();
+  for (std::uint64_t i = 1; i < 10; i += 2) {
+    ASSERT_TRUE(log_->write({.entries = commands(i, 1, kLarge)}));
+    write(i + 1, i + 1);
+  }
+  EXPECT_EQ(log_->counters().zero_bytes, 0U);
+  write(11, 30);
+  EXPECT_EQ(log_->counters().zero_bytes, 48 * kBlock);
+  ASSERT_TRUE(log_->write({.entries = commands(31, 1, kLarge)}));
+  EXPECT_EQ(log_->counters().zero_bytes, 48 * kBlock);
+  ASSERT_TRUE(log_->write({.entries = commands(32, 1, std::size_t{7} << 20)}));  // after a seal
+  EXPECT_EQ(log_->counters().rolls, 2U);
+  EXPECT_EQ(log_->counters().zero_bytes, 48 * kBlock);
 }
 
 // Also if the log needs the next segment before it was prepared.
@@ -169,11 +227,12 @@ TEST_F(WalSizes, HaveSpaceButNoZerosForLargeBatches) {
   start();
   for (std::uint64_t i = 1; i <= 5; ++i)
     ASSERT_TRUE(log_->write({.entries = commands(i, 1, kBatchBytes)}));
-  EXPECT_EQ(zeros_written(), 0U);
+  EXPECT_EQ(bytes_written([&] { prepare_all(); }), 0U);
   ASSERT_EQ(spares().size(), 1U);
   for (std::uint64_t i = 6; i <= 20; ++i)
     ASSERT_TRUE(log_->write({.entries = commands(i, 1, kBatchBytes)}));
   EXPECT_EQ(log_->counters().rolls_unprepared, 1U);
+  EXPECT_EQ(log_->counters().zero_bytes, 0U);
   restart();
   EXPECT_EQ(last(), LogIndex{20});
 }
@@ -182,8 +241,9 @@ TEST_F(WalSizes, GetAllZerosWhereNoSpaceCanBeReserved) {
   disk_->options().reserves = false;
   segment_bytes_ = std::uint64_t{4} << 20;
   start();
-  ASSERT_TRUE(log_->write({.entries = commands(1, 1, std::size_t{1} << 20)}));
-  EXPECT_EQ(zeros_written(), segment_bytes_);
+  EXPECT_EQ(bytes_written([&] { write(1, 1); }), kBlock);
+  ASSERT_TRUE(log_->write({.entries = commands(2, 1, std::size_t{1} << 20)}));
+  EXPECT_EQ(bytes_written([&] { prepare_all(); }), segment_bytes_);
   EXPECT_EQ(spares().size(), 1U);
 }
 

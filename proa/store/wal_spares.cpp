@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::string_view kSuffix = ".spare";
 
-/// Aligned, so that a file written past the page cache needs no copy.
-alignas(4096) constexpr std::array<std::byte, SpareSegments::kStepBytes> kZeros{};
+/// Zeros of one step of prepare(). A sync of the log may have to wait for them at the disk.
+constexpr std::uint64_t kStepBytes = std::uint64_t{1} << 20;
 
 std::optional<std::uint64_t> number_of(std::string_view name) {
   if (!name.ends_with(kSuffix)) return std::nullopt;
@@ -42,7 +42,8 @@ Result<void> SpareSegments::find() {
     if (size > data_bytes_) PROA_TRY(file->truncate(data_bytes_));
     std::array<std::byte, 4> beginning{};
     PROA_TRY(read_padded(*file, 0, beginning));
-    found.ready.push_back({.name = entry.name, .recycled = beginning[0] != std::byte{}});
+    const bool recycled = beginning[0] != std::byte{};
+    found.ready.push_back({.name = entry.name, .recycled = recycled, .written = recycled});
   }
   shared_.with([&](Shared& shared) { shared = std::move(found); });
   return {};
@@ -50,13 +51,10 @@ Result<void> SpareSegments::find() {
 
 std::optional<SpareSegments::Spare> SpareSegments::take() {
   return shared_.with([](Shared& shared) -> std::optional<Spare> {
-    if (!shared.ready.empty()) {
-      Spare spare = std::move(shared.ready.front());
-      shared.ready.erase(shared.ready.begin());
-      return spare;
-    }
-    if (!shared.begun || !shared.begun->reserved) return std::nullopt;
-    return Spare{.name = std::exchange(shared.begun, {})->name};
+    if (shared.ready.empty()) return std::nullopt;
+    Spare spare = std::move(shared.ready.front());
+    shared.ready.erase(shared.ready.begin());
+    return spare;
   });
 }
 
@@ -64,86 +62,62 @@ std::size_t SpareSegments::ready() const {
   return shared_.with([](const Shared& shared) { return shared.ready.size(); });
 }
 
-bool SpareSegments::has_begun() const {
-  return shared_.with([](const Shared& shared) { return shared.begun.has_value(); });
-}
-
 std::string SpareSegments::new_name() {
   const std::uint64_t number = shared_.with([](Shared& shared) { return ++shared.last_number; });
   return std::to_string(number) + std::string(kSuffix);
 }
 
-Result<void> SpareSegments::or_remove(const Begun& spare, Result<void> done) const {
-  if (!done) (void)files_.remove(join(directory_, spare.name));  // report the first error
-  return done;
-}
-
 Result<SpareSegments::Begun> SpareSegments::create() {
-  Begun spare{.name = new_name()};
-  PROA_TRY(spare.file, files_.open(join(directory_, spare.name), OpenMode::create_new));
-  Result<bool> reserved = spare.file->reserve(data_bytes_);
-  if (!reserved) (void)files_.remove(join(directory_, spare.name));  // report the first error
-  PROA_TRY(spare.reserved, std::move(reserved));
-  return spare;
+  Begun begun{.spare = {.name = new_name()}};
+  PROA_TRY(begun.file, files_.open(join(directory_, begun.spare.name), OpenMode::create_new));
+  return begun;
 }
 
-Result<void> SpareSegments::write_zeros(Begun& spare, std::uint64_t end) const {
-  while (spare.zeros < end) {
-    const ByteView piece =
-        ByteView{kZeros}.first(std::min<std::uint64_t>(kStepBytes, end - spare.zeros));
-    PROA_TRY(spare.file->write_at(spare.zeros, piece));
-    spare.zeros += piece.size();
+/// Reserves the whole file if the file system can. Otherwise it writes the next zeros.
+Result<void> SpareSegments::take_space(Begun& begun, bool syncs) const {
+  if (begun.bytes == 0) {
+    PROA_TRY(const bool reserved, begun.file->reserve(data_bytes_));
+    begun.spare.written = !reserved;
+    if (reserved) begun.bytes = data_bytes_;
+    if (reserved) return {};
   }
-  // In reserved space one sync at the end is enough, for the metadata of all steps.
-  if (spare.reserved && end < data_bytes_) return {};
-  return spare.file->sync();
+  const std::vector<std::byte> zeros(std::min(kStepBytes, data_bytes_ - begun.bytes));
+  PROA_TRY(begun.file->write_at(begun.bytes, ByteView{zeros}));
+  begun.bytes += zeros.size();
+  if (!syncs && begun.bytes < data_bytes_) return {};
+  return begun.file->sync();
+}
+
+Result<void> SpareSegments::take_space_or_remove(Begun& begun, bool syncs) const {
+  Result<void> taken = take_space(begun, syncs);
+  if (!taken) (void)files_.remove(join(directory_, begun.spare.name));  // report the first error
+  return taken;
 }
 
 Result<SpareSegments::Spare> SpareSegments::make() {
-  PROA_TRY(Begun spare, create());
-  if (!spare.reserved) PROA_TRY(or_remove(spare, write_zeros(spare, data_bytes_)));
-  return Spare{.name = std::move(spare.name)};
+  PROA_TRY(Begun begun, create());
+  while (begun.bytes < data_bytes_)
+    PROA_TRY(take_space_or_remove(begun, /*syncs=*/false));
+  return std::move(begun.spare);
 }
 
 Result<SpareSegments::Spare> SpareSegments::make_empty() {
-  const std::string name = new_name();
-  PROA_TRY(files_.open(join(directory_, name), OpenMode::create_new));
-  return Spare{.name = name};
+  PROA_TRY(Begun begun, create());
+  return std::move(begun.spare);
 }
 
-Result<void> SpareSegments::prepare_first() {
-  if (ready() > 0) return {};
-  PROA_TRY(Begun spare, create());
-  PROA_TRY(or_remove(spare, write_zeros(spare, data_bytes_)));
-  shared_.with([&](Shared& shared) { shared.ready.push_back({.name = std::move(spare.name)}); });
-  return {};
-}
-
-Result<void> SpareSegments::begin() {
-  PROA_TRY(Begun spare, create());
-  shared_.with([&](Shared& shared) { shared.begun = std::move(spare); });
-  return {};
-}
-
-Result<bool> SpareSegments::fill(std::uint64_t bytes) {
-  auto spare = shared_.with([](Shared& shared) { return std::exchange(shared.begun, {}); });
-  if (!spare) return false;  // the log has taken it
-  if (!spare->reserved) bytes = data_bytes_;
-  if (spare->zeros < bytes) {
-    // Without a reservation each step ends with a sync, which must be worth it.
-    const std::uint64_t step = spare->reserved ? kStepBytes : std::size_t{1} << 20;
-    const std::uint64_t end = std::min(spare->zeros + step, data_bytes_);
-    PROA_TRY(or_remove(*spare, write_zeros(*spare, end)));
+Result<bool> SpareSegments::prepare() {
+  std::optional<Begun> begun = std::exchange(begun_, {});
+  if (!begun) {
+    PROA_TRY(begun, create());
   }
-  const bool more = spare->zeros < bytes;
-  shared_.with([&](Shared& shared) {
-    if (spare->zeros == data_bytes_) {
-      shared.ready.push_back({.name = std::move(spare->name)});
-    } else {
-      shared.begun = std::move(spare);
-    }
-  });
-  return more;
+  PROA_TRY(take_space_or_remove(*begun, /*syncs=*/true));
+  if (begun->bytes < data_bytes_) {
+    begun_ = std::move(begun);
+    return true;
+  }
+  shared_.with([&](Shared& shared) { shared.ready.push_back(std::move(begun->spare)); });
+  return false;
 }
 
 /// A power cut may bring the names back; find() then counts these files again.
@@ -167,12 +141,14 @@ Result<bool> SpareSegments::recycle(const Segment& segment, std::size_t ready_ma
     return false;
   }
   // The rename must be durable before the contents change.
-  const Spare spare{.name = new_name(), .recycled = true};
+  const Spare spare{.name = new_name(), .recycled = true, .written = true};
   PROA_TRY(files_.rename(path, join(directory_, spare.name)));
   PROA_TRY(files_.sync_directory(directory_));
   PROA_TRY(const auto file, files_.open(join(directory_, spare.name), OpenMode::write));
   PROA_TRY(file->truncate(data_bytes_));  // removes the footer
-  shared_.with([&](Shared& shared) { shared.ready.push_back(spare); });
+  shared_.with([&](Shared& shared) {      // before those that would need zeros
+    shared.ready.insert(std::ranges::find(shared.ready, false, &Spare::written), spare);
+  });
   return true;
 }
 

@@ -14,6 +14,11 @@ constexpr std::uint64_t kSegmentsPerDisk = 64;
 /// One spare is ready while the newest segment fills. Under an even load the number of segments
 /// between two removals differs by one, and so does the number that a removal leaves.
 constexpr std::size_t kSparesBeyondNeed = 3;
+/// With more zeros after a batch fewer syncs are slow, but each of them takes longer.
+constexpr std::uint64_t kZeroBytesMax = std::uint64_t{192} << 10;
+constexpr std::uint64_t kZeroPartsOfSegment = 8;  ///< one write has zeros for at most one part
+/// From this size on, a write of zeros takes longer than the file system's metadata in a sync.
+constexpr std::uint64_t kBatchWithoutZeros = std::uint64_t{64} << 10;
 
 /// The bytes of a write. Adjacent bytes are joined: those of one EntryBlock usually are adjacent.
 class Pieces {
@@ -92,10 +97,7 @@ Result<LogSummary> WalWriter::open() {
   shared_.spares = std::make_unique<SpareSegments>(files_, directory_, data_bytes_);
   PROA_TRY(shared_.spares->find());
   shared_.work.with([&](WalShared::Work& work) { work.spares_wanted = shared_.spares->ready(); });
-  if (tail_.segment == nullptr) {
-    PROA_TRY(shared_.spares->prepare_first());
-    PROA_TRY(begin_segment(0));
-  }
+  if (tail_.segment == nullptr) PROA_TRY(begin_segment(0));
   release_unneeded();
   publish_room();
   return outline_.summary();
@@ -199,6 +201,10 @@ Result<void> WalWriter::write_batch(BatchHeader& header, const EntryView& entrie
   const std::uint64_t end = tail_.end + head.size() + header.bytes;
   const std::uint64_t next_batch = tail_.segment->next_batch_offset(end);
   pieces.add(ByteView{zeros_}.first(next_batch - end));
+  const std::uint64_t write_end =
+      header.kind == BatchKind::seal ? next_batch : end_of_zeros(next_batch);
+  for (std::uint64_t at = next_batch; at < write_end; at += zeros_.size())
+    pieces.add(ByteView{zeros_}.first(std::min<std::uint64_t>(zeros_.size(), write_end - at)));
 
   File& file = *tail_.segment->file;
   PROA_TRY(file.write_at(tail_.end, pieces.view()));
@@ -206,11 +212,26 @@ Result<void> WalWriter::write_batch(BatchHeader& header, const EntryView& entrie
   shared_.work.with([&](WalShared::Work& work) {
     ++work.counters.batches;
     work.counters.written_bytes += next_batch - tail_.end;
+    work.counters.zero_bytes += write_end - next_batch;
   });
+  written_end_ = std::max(written_end_, write_end);
   tail_.end = next_batch;
   tail_.last_batch = header.batch;
   tail_.last_chain = header.chain;
   return {};
+}
+
+/// The first write to a block makes its sync write metadata of the file system too. So a small
+/// batch that reaches such blocks goes on with zeros, and the next batches overwrite them.
+std::uint64_t WalWriter::end_of_zeros(std::uint64_t next_batch) const {
+  if (next_batch <= written_end_) return next_batch;
+  const SegmentHeader& header = tail_.segment->header;
+  const std::uint64_t batches = tail_.last_batch + 2 - header.first_batch;  // with this one
+  const std::uint64_t mean_bytes = (next_batch - header.first_batch_offset()) / batches;
+  if (std::max(next_batch - tail_.end, mean_bytes) >= kBatchWithoutZeros) return next_batch;
+  const std::uint64_t zeros = std::min(kZeroBytesMax, header.data_bytes / kZeroPartsOfSegment);
+  return std::clamp(header.data_bytes, next_batch,
+                    next_batch + round_up(zeros, header.block_bytes));
 }
 
 /// Begins a new segment if the batch does not fit. Keeps one block free for the seal.
@@ -278,6 +299,7 @@ Result<void> WalWriter::begin_segment(std::uint64_t bytes) {
                .end = header.first_batch_offset(),
                .last_batch = header.first_batch - 1,
                .last_chain = header.previous_chain};
+  written_end_ = spare.written ? header.data_bytes : 0;
   publish_room();
   return {};
 }
@@ -285,7 +307,8 @@ Result<void> WalWriter::begin_segment(std::uint64_t bytes) {
 Result<SpareSegments::Spare> WalWriter::spare_for(bool oversized) {
   if (oversized) return shared_.spares->make_empty();
   if (auto ready = shared_.spares->take()) return *std::move(ready);
-  shared_.work.with([](WalShared::Work& work) { ++work.counters.rolls_unprepared; });
+  if (tail_.segment != nullptr)
+    shared_.work.with([](WalShared::Work& work) { ++work.counters.rolls_unprepared; });
   return shared_.spares->make();
 }
 
@@ -319,12 +342,7 @@ void WalWriter::publish_room() {
   const std::uint64_t used = tail_.end + header.block_bytes;  // with the seal
   const bool full = tail_.sealed || used >= header.data_bytes;
   const std::uint64_t blocks = full ? 0 : (header.data_bytes - used) / header.block_bytes;
-  const std::uint64_t batches = tail_.last_batch + 1 - header.first_batch;
-  const std::uint64_t written = tail_.end - header.first_batch_offset();
-  shared_.work.with([&](WalShared::Work& work) {
-    work.room = blocks * header.block_bytes;
-    work.mean_batch_bytes = batches == 0 ? 0 : written / batches;
-  });
+  shared_.work.with([&](WalShared::Work& work) { work.room = blocks * header.block_bytes; });
 }
 
 }  // namespace proa::store

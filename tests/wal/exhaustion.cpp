@@ -259,7 +259,7 @@ void Exhaustion::end_within(const Situation& before, const CrashPoint& point) {
   std::set<std::uint64_t> parts = {std::min<std::uint64_t>(sector, point.bytes) / 2,
                                    point.bytes / 2 / sector * sector,
                                    (point.bytes - 1) / sector * sector};
-  if (in_trace(before) && point.bytes <= 16 * sector) {
+  if (in_trace(before) && point.bytes <= 32 * sector) {
     for (std::uint64_t bytes = sector; bytes < point.bytes; bytes += sector)
       parts.insert(bytes);
   }

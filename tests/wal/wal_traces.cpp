@@ -105,6 +105,7 @@ const Aim kRollsIntoRecycled{"a new segment in a recycled file", &WalCounters::r
 const Aim kOversized{"a segment for an oversized batch", &WalCounters::oversized};
 const Aim kRecycled{"a segment recycled", &WalCounters::recycled};
 const Aim kRemoved{"a segment deleted", &WalCounters::removed};
+const Aim kZeros{"zeros after a batch", &WalCounters::zero_bytes};
 const Aim kFooters{"a footer written", &WalCounters::footers};
 
 struct WalScript {
@@ -283,6 +284,10 @@ std::vector<WalScript> scripts() {
       {.name = "wal: append",
        .before = {append(2, 100)},
        .steps = {append(1, 50), append(2, 700), append(1, 2500)}},
+      {.name = "wal: append with zeros after it",
+       .before = {append(1, 100), append(1, 100), append(1, 100)},
+       .steps = {append(1, 700), append(1, 50)},
+       .aims = {kZeros}},
       {.name = "wal: append over two blocks",
        .before = {append(2, 100)},
        .steps = {append(2, 2200), append(1, 50)}},

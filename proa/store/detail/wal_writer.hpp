@@ -19,12 +19,11 @@ namespace proa::store {
 /// State shared by the log lane, the snapshot lane and readers.
 struct WalShared {
   struct Work {
-    std::optional<Error> failed = {};    ///< the first error; every later write is refused
-    std::uint64_t data_bytes = 0;        ///< of a normal segment
-    std::uint64_t room = 0;              ///< free bytes for a batch in the newest segment
-    std::uint64_t mean_batch_bytes = 0;  ///< in the newest segment
-    bool is_full = false;                ///< the disk had no space for the next segment
-    std::deque<FullSegment> full = {};   ///< waiting for their footer
+    std::optional<Error> failed = {};   ///< the first error; every later write is refused
+    std::uint64_t data_bytes = 0;       ///< of a normal segment
+    std::uint64_t room = 0;             ///< free bytes for a batch in the newest segment
+    bool is_full = false;               ///< the disk had no space for the next segment
+    std::deque<FullSegment> full = {};  ///< waiting for their footer
     std::deque<std::shared_ptr<const Segment>> unneeded =
         {};                         ///< waiting for recycling, oldest first
     std::size_t spares_wanted = 0;  ///< enough until the next removal
@@ -50,6 +49,7 @@ class WalWriter {
   Result<std::uint64_t> append(BatchHeader header, const EntryView& entries,
                                const EntriesSummary& summary);
   Result<void> write_batch(BatchHeader& header, const EntryView& entries);
+  std::uint64_t end_of_zeros(std::uint64_t next_batch) const;
   Result<void> make_room(std::uint64_t bytes);
   Result<void> seal();
   Result<void> begin_segment(std::uint64_t bytes);
@@ -67,6 +67,7 @@ class WalWriter {
   std::uint64_t data_bytes_ = 0;   ///< of new normal segments
   LogOutline outline_;
   Tail tail_;
+  std::uint64_t written_end_ = 0;  ///< the newest segment is known to have been written up to here
   std::uint64_t removal_segment_ = 0;
   std::vector<std::byte> zeros_;  ///< one block
 };
