@@ -10,7 +10,8 @@ from tables import table
 from turns import Row
 
 VARIANTS = {"no Raft, compacted log": ["--wire", "raft", "--log", "recycled"],
-            "no Raft, new log with zeros": ["--wire", "raft", "--log", "prepared"],
+            "no Raft, new log with zeros": ["--wire", "raft", "--log", "ahead"],
+            "no Raft, zeros from a thread": ["--wire", "raft", "--log", "prepared"],
             "no Raft, new log without zeros": ["--wire", "raft", "--log", "new"]}
 # The title of a table, a field of each program, and the field of the bare write path that divides it.
 RATIOS = (("Commits/s / bound", "commits_per_second", "bound_per_second"),
@@ -39,6 +40,16 @@ def ratio_table(starts: Sequence[writes.Start], title: str, field: str, divisor:
     return table((f"{title}, by clients", *map(str, starts[0].floor)),
                  [(name, *(cell(name, clients) for clients in starts[0].floor))
                   for name in rows_of(starts[0])])
+
+
+def stolen_table(starts: Sequence[writes.Start]) -> str:
+    def cells(runs: Sequence[dict[int, Row]]) -> list[str]:
+        return [median_and_middle_half(run[clients]["stolen"] for run in runs) for clients in runs[0]]
+
+    rows = [(writes.BARE, *cells([start.floor for start in starts]))]
+    if (name := "Proa, loop") in starts[0].programs:
+        rows.append((name, *cells([start.programs[name] for start in starts])))
+    return table(("Share of the time that the host took, by clients", *map(str, starts[0].floor)), rows)
 
 
 def peer_table(starts: Sequence[writes.Start]) -> list[str]:

@@ -85,12 +85,15 @@ class Turns(unittest.TestCase):
 
     def test_the_summary_counts_each_commit_and_each_second(self) -> None:
         quick = {"commands": 2, "commits": 4000, "commits_per_second": 4000, "cpu_us_per_command": 1,
-                 "permilles_us": [10] * 1000}
+                 "permilles_us": [10] * 1000, "stolen_ticks": 0, "ticks": 200}
         slow = {"commands": 2, "commits": 2000, "commits_per_second": 250, "cpu_us_per_command": 6,
-                "permilles_us": list(range(1000, 2000))}
+                "permilles_us": list(range(1000, 2000)), "stolen_ticks": 500, "ticks": 1600}
         self.assertEqual(turns.summary([quick, slow, quick]),
                          {"commits_per_second": 1000, "bound_per_second": 200_000, "p50_us": 10,
-                          "p99_us": 1950, "cpu_us_per_command": 2, "stages_us": {}})
+                          "p99_us": 1950, "cpu_us_per_command": 2, "stages_us": {}, "stolen": 0.25})
+
+    def test_stolen_ticks_are_the_eighth_figure_of_all_cores(self) -> None:
+        self.assertEqual(turns.ticks_of("cpu  1 2 3 4 5 6 7 80 900 0\ncpu0 1 1 1 1 1 1 1 1 1 1\n"), (80, 108))
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 """Measures Proa beside the bare write path, hashicorp/raft and redis-server.
 
     bench/run.py BIN-FOLDER [--quick] [--only PART ...] [--data DIR] [--docs]
-                 [--starts 7] [--seconds 2] [--clients 1 16 256 1024] [--proposers loop thread]
+                 [--starts 11] [--seconds 2] [--clients 1 16 256 1024] [--proposers loop thread]
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, server, start,
@@ -77,7 +77,7 @@ def measure_writes(arguments):
 def measure_machine(arguments):
     starts = starts_of(arguments)
     return ["The median of the starts, and the range of their middle half:",
-            *(machine.ratio_table(starts, *ratio) for ratio in machine.RATIOS),
+            *(machine.ratio_table(starts, *ratio) for ratio in machine.RATIOS), machine.stolen_table(starts),
             *machine.peer_table(starts)], []
 
 
@@ -147,7 +147,7 @@ def parse_arguments():
                         help=f"any of: {' '.join(PARTS)}")
     parser.add_argument("--data", default=".", help="a folder on the disk to measure")
     parser.add_argument("--docs", action="store_true", help="write the figures to docs/performance.md")
-    parser.add_argument("--starts", type=int, help="7, or 1 with --quick")
+    parser.add_argument("--starts", type=int, help="11, or 1 with --quick")
     parser.add_argument("--seconds", type=float, help="measured time of a run: 2, or 0.1 with --quick")
     parser.add_argument("--clients", type=int, nargs="+", default=[1, 16, 256, 1024])
     parser.add_argument("--proposers", nargs="+", choices=KINDS, default=KINDS)
@@ -156,7 +156,7 @@ def parse_arguments():
     arguments = parser.parse_args()
     if arguments.docs and (arguments.quick or arguments.against):
         parser.error("--docs needs a full run, without --quick and --against")
-    arguments.starts = arguments.starts or (1 if arguments.quick else 7)
+    arguments.starts = arguments.starts or (1 if arguments.quick else 11)
     arguments.seconds = arguments.seconds or (0.1 if arguments.quick else 2)
     return arguments
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import pathlib
 import random
 import select
 import statistics
@@ -16,10 +17,19 @@ from typing import Any
 
 Row = dict[str, Any]  # what a program measured with one number of clients
 WAIT_SECONDS = 600
+STAT = pathlib.Path("/proc/stat")
+
+
+def ticks_of(stat: str) -> tuple[int, int]:
+    """Returns the ticks of all cores that the host of a virtual machine took, and all their ticks."""
+    ticks = [int(word) for word in stat.split()[1:9]]
+    return ticks[-1], sum(ticks)
 
 
 def read_row(name: str, process: subprocess.Popen[bytes]) -> Row:
+    """Waits for the end of a turn."""
     assert process.stdout is not None
+    before = ticks_of(STAT.read_text(encoding="ascii"))
     if not select.select([process.stdout], [], [], WAIT_SECONDS)[0]:
         raise RuntimeError(f"{name} printed no result in {WAIT_SECONDS} s")
     if not (line := process.stdout.readline()):
@@ -27,7 +37,8 @@ def read_row(name: str, process: subprocess.Popen[bytes]) -> Row:
     row: Row = json.loads(line)
     if row.get("errors"):
         raise RuntimeError(f"{name}: {row['errors']} writes failed")
-    return row
+    after = ticks_of(STAT.read_text(encoding="ascii"))
+    return row | {"stolen_ticks": after[0] - before[0], "ticks": after[1] - before[1]}
 
 
 def take_turns(commands: Mapping[str, Sequence[str]], turns: int, seed: int) -> dict[str, list[Row]]:
@@ -70,6 +81,7 @@ def summary(rows: Sequence[Row]) -> Row:
              for field in rows[0] if field.endswith(("_per_commit", "_per_command"))}
     whole["commits_per_second"] = commits / sum(row["commits"] / row["commits_per_second"] for row in rows)
     whole["p50_us"], whole["p99_us"] = quantile(rows, 500), quantile(rows, 990)
+    whole["stolen"] = sum(row["stolen_ticks"] for row in rows) / max(1, sum(row["ticks"] for row in rows))
     if "commands" in rows[0]:
         whole["bound_per_second"] = rows[0]["commands"] * 1e6 / whole["p50_us"]
     stages = [row.get("stages_us", {}) for row in rows]

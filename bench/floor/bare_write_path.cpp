@@ -27,8 +27,9 @@ constexpr const char* kUsage =
     "  --commands ...  commands per round (default: 1,16,64,256,1024)\n"
     "  --bytes N       of a command (default: 256)\n"
     "  --at-least MS   more rounds follow until a run has lasted so many milliseconds\n"
-    "  --log KIND      write past the page cache, as Proa does. recycled: over old bytes;\n"
-    "                  prepared: also zeros for the next segment; new: to reserved space\n"
+    "  --log KIND      write past the page cache. recycled: over old bytes;\n"
+    "                  prepared: also zeros for the next segment; new: to reserved space;\n"
+    "                  ahead: to reserved space, with zeros after a write that reaches new blocks\n"
     "  --wire raft     encode and decode requests of hashicorp/raft, and compute checksums\n"
     "  --turns yes     after each run, print a line of JSON and wait for a byte of input\n"
     "  --json FILE     the same figures for programs\n";
@@ -63,6 +64,7 @@ LogFile::Content log_of(std::string_view kind) {
   if (kind == "recycled") return LogFile::Content::recycled;
   if (kind == "prepared") return LogFile::Content::prepared;
   if (kind == "new") return LogFile::Content::reserved;
+  if (kind == "ahead") return LogFile::Content::ahead;
   die(kUsage);
 }
 

@@ -16,6 +16,7 @@ constexpr std::size_t kSegment = 64U << 20U;
 constexpr std::size_t kHugePage = 2U << 20U;
 constexpr std::size_t kZerosAtOnce = 128U << 10U;
 constexpr std::size_t kZerosDueMax = 4U << 20U;
+constexpr std::size_t kZerosAhead = 192U << 10U;
 
 void fill_with_zeros(int fd) {
   const std::vector<std::byte> zeros(1U << 20U);
@@ -36,7 +37,7 @@ LogFile::LogFile(const std::string& path, Content content)
       content_(content) {
   require(fd_.get() >= 0, "create the log file");
   if (content == Content::empty) return;
-  if (content != Content::reserved) fill_with_zeros(fd_.get());
+  if (!reserves()) fill_with_zeros(fd_.get());
   if (content == Content::zeros) return;
   require(::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED) == 0, "empty the page cache");
   require(::fcntl(fd_.get(), F_SETFL, O_DIRECT) == 0, "use O_DIRECT");
@@ -67,10 +68,12 @@ void LogFile::append_and_sync(std::span<const iovec> pieces) {
 
 /// A write past the page cache has zeros after the pieces.
 void LogFile::append(std::span<const iovec> pieces, std::size_t bytes) {
-  const std::size_t blocks = whole_blocks(bytes);
-  const bool grows = content_ == Content::empty || content_ == Content::reserved;
+  const std::size_t own = whole_blocks(bytes);
+  const bool adds_zeros = content_ == Content::ahead && end_ + own > written_end_;
+  const std::size_t blocks = own + (adds_zeros ? kZerosAhead : 0);
+  const bool grows = content_ == Content::empty || reserves();
   if (!grows && end_ + blocks > kSegment) end_ = 0;
-  if (content_ == Content::reserved && end_ + blocks > reserved_) {
+  if (reserves() && end_ + blocks > reserved_) {
     reserved_ += kSegment;
     require(::fallocate(fd_.get(), 0, 0, static_cast<off_t>(reserved_)) == 0, "reserve space");
   }
@@ -87,7 +90,8 @@ void LogFile::append(std::span<const iovec> pieces, std::size_t bytes) {
   const ssize_t wrote = ::pwritev(fd_.get(), pieces.data(), static_cast<int>(pieces.size()),
                                   static_cast<off_t>(end_));
   require(wrote == static_cast<ssize_t>(bytes), "write");
-  end_ += content_ == Content::empty ? bytes : blocks;
+  written_end_ = std::max(written_end_, end_ + blocks);
+  end_ += content_ == Content::empty ? bytes : own;
 }
 
 /// The thread starts only now, after the leader has forked its followers.

@@ -20,13 +20,14 @@ namespace proa::bench {
 /// is full, writing continues at its beginning.
 class LogFile {
  public:
-  /// The last three write as Proa writes large batches: from huge pages, past the page cache.
+  /// The last four are written from huge pages, past the page cache.
   enum class Content {
     zeros,
     empty,
     recycled,  ///< written before
     prepared,  ///< the same, while a thread writes as many zeros to the next segment
     reserved,  ///< never written before
+    ahead,     ///< the same, with zeros after a write that reaches such blocks
   };
   LogFile(const std::string& path, Content content);
   ~LogFile();
@@ -38,6 +39,7 @@ class LogFile {
     void operator()(std::byte* memory) const { std::free(memory); }
   };
 
+  bool reserves() const { return content_ == Content::reserved || content_ == Content::ahead; }
   void append(std::span<const iovec> pieces, std::size_t bytes);
   void request_zeros(std::size_t bytes);
   void write_zeros();
@@ -48,6 +50,7 @@ class LogFile {
   std::unique_ptr<std::byte, Free> huge_pages_;  ///< null: writes use the page cache
   std::size_t reserved_ = 0;
   std::size_t end_ = 0;
+  std::size_t written_end_ = 0;  ///< with the zeros ahead
   std::int64_t syncs_ = 0;
   std::thread zeros_thread_;
   std::condition_variable changed_;
