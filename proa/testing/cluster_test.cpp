@@ -5,10 +5,13 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <set>
+#include <utility>
 
 #include "proa/port/value_fsm.hpp"
+#include "proa/testing/watched_fsm.hpp"
 
 namespace proa::testing {
 namespace {
@@ -177,6 +180,41 @@ struct RefusesItsOwn : Text {
     return {};
   }
 };
+
+// If a snapshot cannot be read to its end, the server restores the state that it had before.
+TEST(Cluster, ComparesAStateThatWasPutBackAtItsOwnIndex) {
+  struct Once final : ByteSource {
+    Result<std::size_t> read(std::span<std::byte> buffer) override {
+      std::ranges::copy(view_of(text), buffer.begin());
+      return std::exchange(text, {}).size();
+    }
+    std::string text = {};
+  };
+  std::string found;
+  const auto violated = [&](const std::string& what) { found += what; };
+  Asks<Text> workload;
+  CommandChecker commands([](AttemptId) { return std::string(); }, violated);
+  Replicas replicas(workload, commands, {.servers = 2}, violated);
+  const auto server = [&](std::size_t number) {
+    return WatchedFsm(workload.make_fsm(),
+                      {number, commands, replicas, [] { return LogIndex{2}; }, violated});
+  };
+  const auto restore = [](WatchedFsm& fsm, const char* text, LogIndex last) {
+    Once source;
+    source.text = text;
+    ASSERT_TRUE(fsm.restore(source, last));
+  };
+  commands.applied({}, LogIndex{1});
+  commands.applied({}, LogIndex{2});
+  WatchedFsm leader = server(0);
+  WatchedFsm follower = server(1);
+  restore(leader, "12", LogIndex{2});
+  restore(follower, "1", LogIndex{1});
+  EXPECT_EQ(found, "");
+  EXPECT_EQ(follower.last_command(), LogIndex{1});
+  restore(follower, "7", LogIndex{1});
+  EXPECT_NE(found.find("replicas differ: after the command at 1"), std::string::npos);
+}
 
 TEST(Cluster, FindsASnapshotThatCannotBeRestored) {
   EXPECT_NE(found_by<RefusesItsOwn>(Preset::calm, 20).find("that long it never was"),

@@ -138,7 +138,7 @@ Result<void> WatchedFsm::restore(ByteSource& source, LogIndex last) {
     return done;
   }
   ++restores_;
-  last_ = watch_.commands.last_command_up_to(watch_.opened());
+  last_ = watch_.commands.last_command_up_to(last);
   restored_ = last_;
   compare("restored a snapshot");
   return {};

@@ -27,7 +27,8 @@ class WatchedFsm final : public Fsm {
 
   void apply(std::span<const Committed> batch, Responses& responses) override;
   Result<std::unique_ptr<Snapshot>> snapshot() override;
-  Result<void> restore(ByteSource& source) override { return restore(source, {}); }
+  Result<void> restore(ByteSource& source) override { return restore(source, watch_.opened()); }
+  /// After a failed restore the state from before is put back, with its own index.
   Result<void> restore(ByteSource& source, LogIndex last) override;
   void configuration_committed(LogIndex index, const Configuration& configuration) override {
     inner_->configuration_committed(index, configuration);
