@@ -156,6 +156,28 @@ class EntryView {
     }
   }
 
+  /// Visits the encoded bytes of all entries in as few pieces as possible: entries that were
+  /// encoded or received together usually are adjacent.
+  template <class F>
+  void for_each_piece(F&& visit) const {
+    ByteView joined;
+    const auto add = [&](ByteView bytes) {
+      if (bytes.empty()) return;
+      if (joined.data() + joined.size() == bytes.data()) {
+        joined = {joined.data(), joined.size() + bytes.size()};
+        return;
+      }
+      if (!joined.empty()) visit(joined);
+      joined = bytes;
+    };
+    for_each([&](const Entry& entry) {
+      add(entry.head);
+      if (entry.data_apart) add(entry.data);
+      add(entry.tail);
+    });
+    if (!joined.empty()) visit(joined);
+  }
+
   friend bool operator==(const EntryView& a, const EntryView& b);
 
  private:

@@ -121,6 +121,29 @@ TEST(EntryView, SelectsEntriesFromSeveralBlocks) {
   EXPECT_TRUE(view.sub({LogIndex{7}, LogIndex{6}}).empty());
 }
 
+TEST(EntryView, JoinsThePiecesThatAreAdjacent) {
+  const ByteView bytes = view_of("aabbccddee");
+  const ByteView apart = view_of("DATA");
+  auto made = std::make_shared<EntryBlock>();
+  made->entries = {{.index = {1}, .data = bytes.subspan(1, 1), .head = bytes.first(2)},
+                   {.index = {2},
+                    .data_apart = true,
+                    .data = apart,
+                    .head = bytes.subspan(2, 2),
+                    .tail = bytes.subspan(4, 2)},
+                   {.index = {3}, .head = bytes.subspan(6, 2)},
+                   {.index = {4}, .head = bytes.subspan(9, 1)}};
+  const auto pieces_of = [](const EntryView& view) {
+    std::string pieces;
+    view.for_each_piece([&](ByteView piece) { pieces += std::string{text_of(piece)} + "|"; });
+    return pieces;
+  };
+  const EntryView view{made};
+  EXPECT_EQ(pieces_of(view), "aabb|DATA|ccdd|e|");
+  EXPECT_EQ(pieces_of(view.sub({LogIndex{2}, LogIndex{2}})), "bb|DATA|cc|");
+  EXPECT_EQ(pieces_of({}), "");
+}
+
 TEST(EntryView, ACopyOfItsRunsOutlivesIt) {
   EntryView view{block(5, 3)};
   const auto one = view.runs();

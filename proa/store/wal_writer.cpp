@@ -19,40 +19,7 @@ constexpr std::uint64_t kZeroBytesMax = std::uint64_t{192} << 10;
 constexpr std::uint64_t kZeroPartsOfSegment = 8;  ///< one write has zeros for at most one part
 /// From this size on, a write of zeros takes longer than the file system's metadata in a sync.
 constexpr std::uint64_t kBatchWithoutZeros = std::uint64_t{64} << 10;
-
-/// The bytes of a write. Adjacent bytes are joined: those of one EntryBlock usually are adjacent.
-class Pieces {
- public:
-  Pieces() { pieces_.reserve(kUsual); }
-
-  void add(ByteView bytes) {
-    if (bytes.empty()) return;
-    if (!pieces_.empty() && pieces_.back().data() + pieces_.back().size() == bytes.data()) {
-      pieces_.back() = ByteView{pieces_.back().data(), pieces_.back().size() + bytes.size()};
-    } else {
-      pieces_.push_back(bytes);
-    }
-  }
-  void add(const EntryView& entries) {
-    entries.for_each([this](const Entry& entry) {
-      add(entry.head);
-      if (entry.data_apart) add(entry.data);
-      add(entry.tail);
-    });
-  }
-  std::uint32_t crc(std::uint32_t seed) const {
-    for (const ByteView piece : pieces_)
-      seed = crc32c(piece, seed);
-    return seed;
-  }
-  void put_first(ByteView bytes) { pieces_.insert(pieces_.begin(), bytes); }
-  std::span<const ByteView> view() const { return pieces_; }
-
- private:
-  static constexpr std::size_t kUsual = 3;  ///< header, entries, zeros
-
-  std::vector<ByteView> pieces_;
-};
+constexpr std::size_t kUsualPieces = 3;  ///< of a write: header, entries, zeros
 
 }  // namespace
 
@@ -189,25 +156,28 @@ Result<std::uint64_t> WalWriter::append(BatchHeader header, const EntryView& ent
 
 /// One write of whole blocks and one sync.
 Result<void> WalWriter::write_batch(BatchHeader& header, const EntryView& entries) {
-  Pieces pieces;
-  pieces.add(entries);
   header.segment = tail_.segment->header.sequence;
   header.batch = tail_.last_batch + 1;
   header.bytes = entries.encoded_bytes();
   header.previous_chain = tail_.last_chain;
-  header.chain = pieces.crc(begin_chain(header));
+  header.chain = begin_chain(header);
+  std::vector<ByteView> pieces;
+  pieces.reserve(kUsualPieces);
+  entries.for_each_piece([&](ByteView piece) {
+    header.chain = crc32c(piece, header.chain);
+    pieces.push_back(piece);
+  });
   const std::vector<std::byte> head = encode(header, crc_seed(tail_.segment->header));
-  pieces.put_first(head);
+  pieces.insert(pieces.begin(), head);
   const std::uint64_t end = tail_.end + head.size() + header.bytes;
   const std::uint64_t next_batch = tail_.segment->next_batch_offset(end);
-  pieces.add(ByteView{zeros_}.first(next_batch - end));
   const std::uint64_t write_end =
       header.kind == BatchKind::seal ? next_batch : end_of_zeros(next_batch);
-  for (std::uint64_t at = next_batch; at < write_end; at += zeros_.size())
-    pieces.add(ByteView{zeros_}.first(std::min<std::uint64_t>(zeros_.size(), write_end - at)));
+  for (std::uint64_t at = end; at < write_end; at += zeros_.size())
+    pieces.emplace_back(zeros_.data(), std::min<std::uint64_t>(zeros_.size(), write_end - at));
 
   File& file = *tail_.segment->file;
-  PROA_TRY(file.write_at(tail_.end, pieces.view()));
+  PROA_TRY(file.write_at(tail_.end, pieces));
   PROA_TRY(file.sync());
   shared_.work.with([&](WalShared::Work& work) {
     ++work.counters.batches;

@@ -8,26 +8,10 @@ namespace {
 constexpr std::size_t kFramingBytes = 256;  // typical size of a message without entries
 constexpr std::size_t kUsualPieces = 3;     // before, within and after the entries
 
-/// Joins adjacent bytes: entries that were encoded or received together usually are adjacent.
 void add_piece(EncodedMessage& message, ByteView piece) {
   if (piece.empty()) return;
   message.bytes += piece.size();
-  if (!message.pieces.empty()) {
-    ByteView& last = message.pieces.back();
-    if (last.data() + last.size() == piece.data()) {
-      last = {last.data(), last.size() + piece.size()};
-      return;
-    }
-  }
   message.pieces.push_back(piece);
-}
-
-void add_entries(EncodedMessage& message, const EntryView& entries) {
-  entries.for_each([&](const Entry& entry) {
-    add_piece(message, entry.head);
-    if (entry.data_apart) add_piece(message, entry.data);
-    add_piece(message, entry.tail);
-  });
 }
 
 }  // namespace
@@ -54,8 +38,9 @@ EncodedMessage encode_frame(RequestFrame frame) {
   message.framing = SharedBytes::take(out.take());
   message.pieces.reserve(kUsualPieces);
   const ByteView framing = message.framing.view();
+  if (message.entries.empty()) split = 0;  // the framing is one piece
   add_piece(message, framing.first(split));
-  add_entries(message, message.entries);
+  message.entries.for_each_piece([&](ByteView piece) { add_piece(message, piece); });
   add_piece(message, framing.subspan(split));
   return message;
 }
