@@ -25,7 +25,8 @@ void LogCache::append(const EntryView& entries) {
   cut(entries.first_index());
   for (const EntryRun& run : entries.runs()) {
     const std::size_t bytes = memory_of(*run.block);
-    runs_.push_back({.run = run, .first = run.entries().front().index, .bytes = bytes});
+    const IndexRange range{run.entries().front().index, run.entries().back().index};
+    runs_.push_back({.entries = entries.sub(range), .first = range.first, .bytes = bytes});
     memory_bytes_ += bytes;
     undurable_bytes_ += bytes;
   }
@@ -49,7 +50,7 @@ void LogCache::cut(LogIndex from) {
   }
   if (!runs_.empty() && from <= runs_.back().last()) {
     Held& held = runs_.back();
-    held.run.end = held.run.begin + static_cast<std::uint32_t>(from.value - held.first.value);
+    held.entries = held.entries.sub({held.first, previous(from)});
   }
   next_ = std::min(next_, from);
 }
@@ -90,11 +91,7 @@ std::optional<EntryView> LogCache::view(IndexRange range) const {
   for (--held; held != runs_.end() && held->first <= range.last; ++held) {
     const LogIndex first = std::max(held->first, range.first);
     const LogIndex last = std::min(held->last(), range.last);
-    const auto position = [&](LogIndex index) {
-      return held->run.begin + static_cast<std::uint32_t>(index.value - held->first.value);
-    };
-    view.append(
-        EntryRun{.block = held->run.block, .begin = position(first), .end = position(last) + 1});
+    view.append(held->entries.sub({first, last}));
   }
   return view;
 }

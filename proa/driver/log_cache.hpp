@@ -39,11 +39,10 @@ class LogCache {
 
  private:
   struct Held {
-    EntryRun run = {};
+    EntryView entries = {};  ///< of one block; a view knows its size without visiting them
     LogIndex first = {};
-    std::size_t bytes =
-        0;  ///< of the whole block, which stays in memory as long as any of its entries
-    LogIndex last() const { return previous(first + (run.end - run.begin)); }
+    std::size_t bytes = 0;  ///< of the whole block, which is in memory while any of its entries is
+    LogIndex last() const { return previous(first + entries.size()); }
   };
   void cut(LogIndex from);
   void drop_durable(LogIndex last, std::size_t bytes_max);

@@ -19,11 +19,13 @@ PendingEntries::Position PendingEntries::find(LogIndex first) const {
 }
 
 std::vector<bool> PendingEntries::waiting_in(IndexRange range) const {
-  std::vector<bool> waiting;
-  for (Position at = find(range.first); at != open_.end() && at->index <= range.last; ++at) {
-    if (waiting.empty()) waiting.resize(range.size());
+  const Position from = find(range.first);
+  const Position until = find(next(range.last));
+  if (until <= from) return {};
+  const bool all_wait = std::cmp_equal(until - from, range.size());
+  std::vector<bool> waiting(range.size(), all_wait);
+  for (Position at = from; !all_wait && at != until; ++at)
     waiting[at->index.value - range.first.value] = true;
-  }
   return waiting;
 }
 

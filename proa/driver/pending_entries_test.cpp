@@ -42,6 +42,8 @@ TEST_F(Entries, KnowsWhichEntriesHaveACaller) {
   using Waiting = std::vector<bool>;
   EXPECT_EQ(entries.waiting_in({.first = {3}, .last = {7}}),
             (Waiting{true, false, false, true, false}));
+  EXPECT_EQ(entries.waiting_in({.first = {3}, .last = {3}}), Waiting{true});
+  EXPECT_EQ(entries.waiting_in({.first = {3}, .last = {4}}), (Waiting{true, false}));
   EXPECT_EQ(entries.waiting_in({.first = {1}, .last = {2}}), Waiting{});
   EXPECT_EQ(entries.waiting_in({.first = {4}, .last = {5}}), Waiting{});
   EXPECT_EQ(entries.waiting_in({.first = {7}, .last = {9}}), Waiting{});

@@ -58,8 +58,12 @@ void EntryView::append(EntryRun run) {
 }
 
 void EntryView::append(const EntryView& other) {
+  if (other.empty()) return;
+  PROA_ASSERT(empty() || other.first_index() == next(last_index()));
+  size_ += other.size_;
+  encoded_bytes_ += other.encoded_bytes_;
   for (const EntryRun& run : other.runs())
-    append(run);
+    runs_.push_back(run);
 }
 
 EntryView EntryView::sub(IndexRange range) const {
