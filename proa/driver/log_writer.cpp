@@ -11,7 +11,7 @@ namespace {
 /// Waiting appends are joined up to this many bytes.
 constexpr std::size_t kJoinedBytesMax = std::size_t{8} << 20;
 /// The store prepares segments at the latest after this many written bytes.
-constexpr std::size_t kPrepareEvery = std::size_t{256} << 10;
+constexpr std::size_t kPrepareEvery = std::size_t{1} << 20;
 /// Even a small write takes a whole block of the disk.
 constexpr std::size_t kWriteBytesMin = 4096;
 
