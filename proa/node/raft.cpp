@@ -47,7 +47,7 @@ std::optional<Error> Raft::Inner::wake_or_refuse(Inbox::Pushed pushed) const {
   return std::nullopt;
 }
 
-void Raft::Inner::submit(Proposal proposal) const {
+void Raft::Inner::submit(Proposal&& proposal) const {
   if (auto error = wake_or_refuse(inbox->push(std::move(proposal)))) {
     // NOLINTNEXTLINE(bugprone-use-after-move): what is refused stays here
     complete_waiter(proposal.waiter, fail(*std::move(error)));

@@ -34,9 +34,9 @@ struct Shared {
 
   std::shared_ptr<Runtime> runtime;
   std::atomic<Stage> stage = Stage::open;
-  std::optional<Result<T>> result;
-  Fn<void(Result<T>)> callback;
   Executor* where = nullptr;  ///< nullptr: the loop, at the end of a turn
+  Fn<void(Result<T>)> callback;
+  std::optional<Result<T>> result;  ///< last: it is large, and a callback usually does not need it
 };
 
 template <class T>

@@ -28,7 +28,7 @@ struct Raft::Inner {
   /// Wakes the loop if the inbox asks for it. Returns the error if the inbox has refused.
   std::optional<Error> wake_or_refuse(driver::Inbox::Pushed pushed) const;
   /// Puts a proposal with a caller into the inbox, or fails it.
-  void submit(driver::Proposal proposal) const;
+  void submit(driver::Proposal&& proposal) const;
   /// Puts a call into the inbox, or fails it. Returns the future of its promise.
   template <class C>
   auto submit(C call) const {
