@@ -27,6 +27,13 @@ target_compile_options(proa_options INTERFACE
 if(PROA_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(proa_options INTERFACE -Wno-maybe-uninitialized)
 endif()
+# On x86, g++ otherwise clears and copies small objects with `rep stos` and `rep movs`. They take longer
+# than a call of memset or memcpy.
+include(CheckCXXCompilerFlag)
+check_cxx_compiler_flag(-mstringop-strategy=libcall PROA_HAS_STRINGOP_STRATEGY)
+if(PROA_HAS_STRINGOP_STRATEGY)
+  target_compile_options(proa_options INTERFACE $<$<NOT:$<CONFIG:Debug>>:-mstringop-strategy=libcall>)
+endif()
 
 # For the copy of the tree that contains the known bugs (tests/mutants). They change inline functions
 # too, so every file needs the same definition.
