@@ -179,7 +179,9 @@ TEST(CommandEncoding, RefusesTooLargeLengths) {
 TEST(CommandEncoding, AcceptsOrRefusesRandomBytes) {
   EXPECT_TRUE(rc::check([](std::vector<std::uint8_t> bytes) {
     if (!bytes.empty()) bytes[0] = static_cast<std::uint8_t>(1 + bytes[0] % 2);
-    if (bytes.size() > 1) bytes[1] %= std::variant_size_v<Command> + 1;
+    if (bytes.size() > 1) {
+      bytes[1] = static_cast<std::uint8_t>(bytes[1] % (std::variant_size_v<Command> + 1));
+    }
     const auto decoded = decode_command(std::as_bytes(std::span{bytes}));
     if (decoded) RC_ASSERT(decoded->index() == bytes[1]);
   }));

@@ -61,9 +61,9 @@ struct DriverOfAServer : ::testing::Test {
   }
   ~DriverOfAServer() override {
     EXPECT_TRUE(logger->is_enabled || logger->lines.empty());
-    if (driver == nullptr) return;
     Fn<void()> close = [this] { driver->close(); };
-    runtime->run_on_loop(close);
+    if (driver != nullptr) runtime->run_on_loop(close);
+    runtime->kill();
   }
 
   void start(const Setting& setting) {

@@ -20,6 +20,11 @@ namespace {
 using namespace std::chrono_literals;
 
 struct Machine {
+  ~Machine() {
+    raft.reset();
+    if (runtime != nullptr) runtime->kill();
+  }
+
   std::shared_ptr<MemoryLogStore> logs = std::make_shared<MemoryLogStore>();
   std::shared_ptr<MemoryStableStore> stable = std::make_shared<MemoryStableStore>();
   std::shared_ptr<MemorySnapshotStore> snapshots = std::make_shared<MemorySnapshotStore>();

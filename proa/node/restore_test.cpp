@@ -68,6 +68,13 @@ struct Restoring : ::testing::TestWithParam<std::uint64_t> {
     std::unique_ptr<Raft> raft;
   };
 
+  ~Restoring() override {
+    for (Machine& machine : machines) {
+      machine.raft.reset();
+      if (machine.runtime != nullptr) machine.runtime->kill();
+    }
+  }
+
   /// `backlog`: the state machine takes its time, and its entries from the log.
   void found(bool backlog = false) {
     slow = backlog;

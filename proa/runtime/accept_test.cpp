@@ -44,6 +44,9 @@ class NoFilesLeft {
 };
 
 TEST(TcpListening, GoesOnWhenFilesCanBeOpenedAgain) {
+#ifdef __SANITIZE_ADDRESS__
+  GTEST_SKIP() << "the sanitizers of this build open files themselves";
+#endif
   const auto complaint = std::make_shared<Complaint>();
   const auto runtime = make_runtime({.logger = complaint}).value();
   const std::unique_ptr<StreamLayer> layer = tcp_stream_layer(runtime, {}).value();

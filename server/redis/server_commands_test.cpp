@@ -113,6 +113,9 @@ TEST_F(ServerCommands, BgsaveAnswersAtOnce) {
   EXPECT_THAT(logger->lines, ::testing::ElementsAre(HasSubstr("the disk is full")));
   EXPECT_EQ(ask(client, "BGSAVE SCHEDULE\r\n"), "+Background saving started\r\n");
   EXPECT_EQ(ask(client, "BGSAVE x\r\n"), "-ERR syntax error\r\n");
+  std::exchange(replica->snapshots, {}).front()({});
+  settle();
+  EXPECT_THAT(ask(client, "INFO persistence\r\n"), HasSubstr("rdb_bgsave_in_progress:0\r\n"));
 }
 
 TEST_F(ServerCommands, WaitReturnsHowManyOthersSurelyHaveTheWrites) {

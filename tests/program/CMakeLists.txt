@@ -12,6 +12,7 @@ if(TARGET proa)
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/program_test.py
                      $<TARGET_FILE:proa> ${suite})
     set_tests_properties(program.${suite} PROPERTIES TIMEOUT 300
+                         ENVIRONMENT "SANITIZERS=${PROA_SANITIZE}"
                          SKIP_REGULAR_EXPRESSION "no file system of its own here")
   endforeach()
   add_test(NAME program.Tls

@@ -702,6 +702,7 @@ class Connections(ProgramTest):
         self.assertEqual(client("DEL", "k"), 1)
         self.assertEqual(client.socket.recv(1), b"")
 
+    @unittest.skipIf("undefined" in os.environ.get("SANITIZERS", ""), "that sanitizer opens files itself")
     def test_a_lack_of_files_is_logged_once_a_minute(self):
         cluster = self.cluster(size=1)
         cluster.start_all()

@@ -58,6 +58,12 @@ struct MemoryServers : ::testing::Test {
     Stores stores() const { return {.logs = *logs, .stable = *stable, .snapshots = *snapshots}; }
   };
 
+  ~MemoryServers() override {
+    nodes.clear();
+    for (const auto& runtime : runtimes)
+      runtime->kill();
+  }
+
   static Configuration voters(const std::string& names) {
     Configuration configuration;
     for (const char name : names)
@@ -65,7 +71,8 @@ struct MemoryServers : ::testing::Test {
     return configuration;
   }
   std::shared_ptr<testing::SimRuntime> new_runtime() {
-    return std::make_shared<testing::SimRuntime>(scheduler, testing::SimRuntimeOptions{}, ++seeds);
+    return runtimes.emplace_back(
+        std::make_shared<testing::SimRuntime>(scheduler, testing::SimRuntimeOptions{}, ++seeds));
   }
   Raft& start(const std::string& name) {
     Node& node = nodes[name];
@@ -140,6 +147,7 @@ struct MemoryServers : ::testing::Test {
   std::shared_ptr<DirectNetwork> network =
       std::make_shared<DirectNetwork>(std::make_shared<ImmediateDelivery>());
   std::uint64_t seeds = 0;
+  std::vector<std::shared_ptr<testing::SimRuntime>> runtimes;
   std::map<std::string, Node> nodes;
 };
 

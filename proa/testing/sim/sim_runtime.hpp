@@ -37,8 +37,8 @@ class SimLane;
 
 /// One simulated process: its loop, lanes and timers on the shared scheduler. ARCHITECTURE.md
 /// describes a turn of the loop. A task of a lane runs at once at its drawn time, and its posts
-/// arrive when its duration has passed. A killed process runs nothing and drops all posts. Threads:
-/// one.
+/// arrive when its duration has passed. A killed process runs nothing and drops all posts. Waiting
+/// tasks may own the runtime, so a test ends with kill(). Threads: one.
 class SimRuntime final : public Runtime, public std::enable_shared_from_this<SimRuntime> {
  public:
   SimRuntime(Scheduler& scheduler, SimRuntimeOptions options, Choices choices);
