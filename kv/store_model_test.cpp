@@ -35,6 +35,7 @@ rc::Gen<Step> any_step() {
                                              rc::gen::element<std::int64_t>(1, -1))));
 }
 
+// NOLINTNEXTLINE(readability-identifier-naming): RapidCheck looks for this name
 void showValue(const Step& step, std::ostream& out) {
   out << step.kind << " '" << step.key << "' '" << step.other_key << "' '" << step.text << "' "
       << step.by;
@@ -46,7 +47,7 @@ class Model {
   Reply set(const Step& step, SetWhen when, bool get) {
     const auto found = map.find(step.key);
     const bool exists = found != map.end();
-    const Reply old = exists ? value(found->second) : Reply{Nil{}};
+    Reply old = exists ? value(found->second) : Reply{Nil{}};
     const bool may = when == SetWhen::always || (when == SetWhen::present) == exists;
     if (may) map[step.key] = step.text;
     if (get) return old;

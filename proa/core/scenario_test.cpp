@@ -88,7 +88,7 @@ class Story {
   }
 
   static ServerId id(const std::string& word) {
-    return {word.ends_with(":") ? word.substr(0, word.size() - 1) : word};
+    return {word.ends_with(':') ? word.substr(0, word.size() - 1) : word};
   }
 
   void add_servers(const Words& names, Suffrage suffrage) {
@@ -291,14 +291,14 @@ std::string play(const std::string& text) {
   for (std::string line; std::getline(lines, line);) {
     if (in_output) {
       in_output = !line.empty();
-      if (!in_output) played += "\n";
+      if (!in_output) played += '\n';
       continue;
     }
     played += line + "\n";
     if (line == "----") {
       played += std::exchange(told, {});
       in_output = true;
-    } else if (!line.starts_with("#")) {
+    } else if (!line.starts_with('#')) {
       for (const Words& words : commands_in(line))
         told += story.tell(words);
     }

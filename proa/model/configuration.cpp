@@ -45,7 +45,7 @@ Result<void> validate(const Configuration& configuration) {
 std::string to_string(const Configuration& configuration) {
   std::string text = "{[";
   for (const Server& server : configuration.servers) {
-    if (text.size() > 2) text += " ";
+    if (text.size() > 2) text += ' ';
     text += to_string(server);
   }
   return text + "]}";

@@ -17,7 +17,7 @@ Failure invalid(std::string detail) { return refused(Errc::invalid_config, std::
 
 /// The value as it is written for a flag. std::nullopt: a table, a date or a fraction.
 std::optional<std::string> text_of_value(const toml::node& node) {
-  if (const auto text = node.value_exact<std::string>()) return *text;
+  if (auto text = node.value_exact<std::string>()) return text;
   if (const auto number = node.value_exact<std::int64_t>()) return std::to_string(*number);
   const toml::array* const array = node.as_array();
   if (array == nullptr) return {};
@@ -39,20 +39,26 @@ std::string advice_for_unknown(std::string_view key) {
                          : "did you mean " + std::string{nearest} + "?";
 }
 
+Result<std::string> text_of_setting(const std::string& name, const toml::node& node,
+                                    const std::string& path) {
+  const std::string where = path + ":" + std::to_string(node.source().begin.line) + ": " + name;
+  const bool known = std::ranges::any_of(
+      all_settings(), [&](const Setting& setting) { return setting.key == name; });
+  if (!known && node.is_table()) {
+    return invalid(where + " is a table; write the settings without [" + name + "] above them");
+  }
+  if (!known) return invalid(where + " is not a setting; " + advice_for_unknown(name));
+  std::optional<std::string> text = text_of_value(node);
+  if (!text) return invalid(where + " must be a string, a whole number or a list of strings");
+  return *std::move(text);
+}
+
 Result<Values> values_in(const toml::table& table, const std::string& path) {
   Values values;
   for (const auto& [key, node] : table) {
     const std::string name{key.str()};
-    const std::string where = path + ":" + std::to_string(node.source().begin.line) + ": " + name;
-    const bool known = std::ranges::any_of(
-        all_settings(), [&](const Setting& setting) { return setting.key == name; });
-    if (!known && node.is_table()) {
-      return invalid(where + " is a table; write the settings without [" + name + "] above them");
-    }
-    if (!known) return invalid(where + " is not a setting; " + advice_for_unknown(name));
-    std::optional<std::string> text = text_of_value(node);
-    if (!text) return invalid(where + " must be a string, a whole number or a list of strings");
-    values.emplace(name, std::move(*text));
+    PROA_TRY(std::string text, text_of_setting(name, node, path));
+    values.emplace(name, std::move(text));
   }
   return values;
 }

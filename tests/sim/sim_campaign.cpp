@@ -126,7 +126,8 @@ bool parse(int argc, char** argv, Arguments& into) {
   for (int i = 1; i < argc; ++i) {
     const std::string word = argv[i];
     if (parse_flag(word, into)) continue;
-    if (i + 1 == argc || !parse_value(word, argv[++i], into)) return false;
+    ++i;
+    if (i == argc || !parse_value(word, argv[i], into)) return false;
   }
   return true;
 }
@@ -169,7 +170,7 @@ void prepare_for_assertions(const Arguments& arguments, std::uint64_t seed) {
   shrink_command = {program,   "--seed",        std::to_string(seed), "--shrink",
                     "--tapes", arguments.tapes, "--attempts",         std::to_string(attempts)};
   if (arguments.mutant.empty()) return;
-  shrink_command.push_back("--mutant");
+  shrink_command.emplace_back("--mutant");
   shrink_command.push_back(arguments.mutant);
 }
 

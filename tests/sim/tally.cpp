@@ -17,6 +17,7 @@ void Tally::count(std::size_t which, const char* name, bool required, std::uint6
   if (value > 0) ++counter.seeds;
 }
 
+// NOLINTNEXTLINE(readability-function-size): a table with one line for each counter
 void Tally::add(const SeedReport& report) {
   ++seeds_;
   events_ += report.events;

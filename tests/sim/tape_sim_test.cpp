@@ -13,7 +13,6 @@ using namespace std::chrono_literals;
 using testing::Played;
 using testing::Tape;
 using testing::TapeDeck;
-using testing::TapeFile;
 
 constexpr Duration kShort = 12s;  ///< simulated: enough for elections, crashes and cuts
 

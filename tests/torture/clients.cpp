@@ -87,7 +87,7 @@ std::optional<std::string> Clients::read_all(const std::string& address) {
   RedisClient client{address, 30s};
   for (const std::string& key : history_.keys()) {
     if (send(client, threads_.size(), redis::read_of(key)) == RequestResult::done) continue;
-    return address + " does not answer a read of " + key;
+    return (address + " does not answer a read of ").append(key);
   }
   return std::nullopt;
 }

@@ -64,7 +64,7 @@ bool parse(std::string_view word, T& into) {
 bool parse_times(std::string_view word, Operation& into) {
   const std::size_t dots = word.find("..");
   std::int64_t called = 0;
-  if (dots == word.npos || !parse(word.substr(0, dots), called)) return false;
+  if (dots == std::string_view::npos || !parse(word.substr(0, dots), called)) return false;
   into.called = Instant{Duration{called}};
   const std::string_view end = word.substr(dots + 2);
   if (end == "?") return true;
@@ -124,7 +124,7 @@ std::string to_text(const std::vector<Operation>& history) {
     if (operation.answered && operation.kind != Kind::write) {
       text += " = " + encoded_value(operation.answer);
     }
-    text += "\n";
+    text += '\n';
   }
   return text;
 }

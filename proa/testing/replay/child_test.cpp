@@ -13,7 +13,8 @@ std::string no_text(const std::string&) { return {}; }
 
 TEST(Child, ReturnsTheTextOfItsTask) {
   const std::string long_text(1'000'000, 'x');  // more than a pipe holds
-  const auto reported = run_in_child({.run = [&] { return long_text; }, .last_words = no_text});
+  const auto reported =
+      run_in_child({.run = [&] { return std::string{long_text}; }, .last_words = no_text});
   ASSERT_TRUE(reported) << reported.error().detail;
   EXPECT_EQ(*reported, long_text);
 }

@@ -62,12 +62,12 @@ std::uint64_t SimRuntime::seed() {
          scheduler_.events_run();
 }
 
-TimerId SimRuntime::start_timer(Instant shown, Fn<void()> task) {
+TimerId SimRuntime::start_timer(Instant due, Fn<void()> task) {
   if (killed_) return {};
-  const Instant due = options_.clock.time_of(shown);
+  const Instant true_due = options_.clock.time_of(due);
   const std::uint64_t id = next_timer_++;
-  timers_.emplace(TimerKey{due, id}, std::move(task));
-  timer_due_.emplace(id, due);
+  timers_.emplace(TimerKey{true_due, id}, std::move(task));
+  timer_due_.emplace(id, true_due);
   wake_if_needed();
   return {id};
 }
