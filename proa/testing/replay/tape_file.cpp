@@ -174,7 +174,7 @@ std::string to_text(const TapeFile& file) {
     for (const std::uint64_t value : span.values)
       text += " " + std::to_string(value);
     if (span.note != 0) text += " | " + file.tape.notes[span.note];
-    text += "\n";
+    text += '\n';
   }
   return text;
 }
