@@ -45,8 +45,8 @@ void test_error(ByteView input) {
 }
 
 void test_messages(ByteView input) {
-  if (const auto standing = server::decode_standing(input)) {
-    PROA_ASSERT(server::decode_standing(server::encode(*standing)).value() == *standing);
+  if (const auto membership = server::decode_membership(input)) {
+    PROA_ASSERT(server::decode_membership(server::encode(*membership)).value() == *membership);
   }
   if (const auto status = server::decode_status(input)) {
     const SharedBytes written = server::encode(*status);
@@ -57,6 +57,7 @@ void test_messages(ByteView input) {
 }  // namespace
 }  // namespace proa
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
   const proa::ByteView input = std::as_bytes(std::span{data + 1, size - 1});

@@ -84,6 +84,7 @@ void test(ByteView input) {
 }  // namespace
 }  // namespace proa::resp
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size > 0) proa::resp::test(std::as_bytes(std::span{data, size}));
   return 0;

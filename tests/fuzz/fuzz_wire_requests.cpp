@@ -68,6 +68,7 @@ void test(ByteView input) {
 }  // namespace
 }  // namespace proa::wire
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size > 0) proa::wire::test(std::as_bytes(std::span{data, size}));
   return 0;
