@@ -19,7 +19,7 @@
 namespace proa::server {
 namespace {
 
-constexpr std::size_t kArgumentsMax = 9;
+constexpr std::size_t kArgumentsMax = 8;
 constexpr std::int64_t kStartSeconds = 2'000'000'000;
 
 // clang-format off
@@ -100,7 +100,7 @@ void test(std::span<const std::uint8_t> input) {
   while (input.size() >= 2) {
     std::vector<SharedBytes> arguments = {
         SharedBytes::copy_of(commands[input[0] % commands.size()].name)};
-    const std::size_t count = std::min(input[1] % kArgumentsMax, input.size() - 2);
+    const std::size_t count = std::min(input[1] % (kArgumentsMax + 1), input.size() - 2);
     for (const std::uint8_t choice : input.subspan(2, count))
       arguments.push_back(stores.argument(choice));
     input = input.subspan(2 + count);
