@@ -28,8 +28,6 @@ constexpr std::uint8_t kInteger16 = 0xC1;
 constexpr std::uint8_t kInteger32 = 0xC2;
 constexpr std::uint8_t kCompressed = 0xC3;
 
-constexpr std::size_t kIntegerTextMax = 11;
-
 using Crc64Tables = std::array<std::array<std::uint64_t, 256>, 8>;
 
 /// Of the polynomial by Jones. Table n continues a byte by n zero bytes.
@@ -73,7 +71,7 @@ void put_little_endian(ByteWriter& into, std::uint64_t value, std::size_t bytes)
 
 /// False: the text is no integer of up to 4 bytes.
 bool put_integer(ByteWriter& into, std::string_view text) {
-  const auto value = text.size() <= kIntegerTextMax ? parse_integer(text) : std::nullopt;
+  const auto value = parse_integer(text);
   if (!value || *value < INT32_MIN || *value > INT32_MAX) return false;
   const bool is_8 = *value >= INT8_MIN && *value <= INT8_MAX;
   const bool is_16 = *value >= INT16_MIN && *value <= INT16_MAX;

@@ -7,7 +7,7 @@
 namespace proa::kv {
 
 /// The integer in `text`, by the rules of Redis: decimal, 64 bits, and no `+`, leading zeros or
-/// spaces.
+/// spaces. A long text takes no longer than a short one.
 std::optional<std::int64_t> parse_integer(std::string_view text);
 
 /// Nothing if the sum overflows.

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
+#include <sys/mman.h>
 
 #include <string>
 
@@ -17,6 +18,15 @@ TEST(Integer, AcceptsOnlyTheFormThatIsPrinted) {
                            "9223372036854775808", "-9223372036854775809"}) {
     EXPECT_EQ(parse_integer(text), std::nullopt) << text;
   }
+}
+
+// A transaction may repeat INCR 65,536 times on a value of 32 MiB.
+TEST(Integer, RefusesALongTextWithoutReadingIt) {
+  constexpr std::size_t kBytes = 4096;
+  void* const unreadable = ::mmap(nullptr, kBytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  ASSERT_NE(unreadable, MAP_FAILED);
+  EXPECT_EQ(parse_integer({static_cast<const char*>(unreadable), kBytes}), std::nullopt);
+  EXPECT_EQ(::munmap(unreadable, kBytes), 0);
 }
 
 TEST(Integer, SurvivesPrintingAndParsing) {

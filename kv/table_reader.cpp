@@ -159,12 +159,11 @@ StepReply TableReader::type_of(ByteView key) {
 }
 
 StepReply TableReader::encoding_of(ByteView key) {
-  constexpr std::size_t kIntegerBytesMax = 20;
   constexpr std::size_t kEmbeddedBytesMax = 44;
   const Item* const item = find(key).item;
   if (item == nullptr) return Nil{};
   const std::string_view text = text_of(item->value);
-  const bool is_integer = text.size() <= kIntegerBytesMax && parse_integer(text);
+  const bool is_integer = parse_integer(text).has_value();
   return SharedBytes::copy_of(std::string_view{is_integer                         ? "int"
                                                : text.size() <= kEmbeddedBytesMax ? "embstr"
                                                                                   : "raw"});
