@@ -12,48 +12,57 @@ namespace {
 
 using Integer = boost::multiprecision::cpp_int;
 
-// A number is an integer in units of 2^-kScale, the smallest positive `long double`.
-constexpr unsigned kScale = 16445;
-constexpr unsigned kMantissaBits = 64;
-constexpr unsigned kBitsMax = 16384 + kScale;  ///< more: infinite
-constexpr unsigned kGuardBits = 2;
+// The `long double` of x86.
+constexpr int kMantissaBits = 64;
+constexpr int kSmallestPower = -16445;  ///< of 2: the smallest positive number
+constexpr int kInfinitePower = 16384;   ///< of 2: the smallest number that is too large
+constexpr int kGuardBits = 2;
 constexpr std::size_t kTextBytesMax = 5119;  ///< the limit of Redis
 constexpr unsigned kDecimals = 17;
 /// Beyond these the value is infinite or rounds to zero, whatever its digits.
 constexpr int kDecimalExponentMax = 5000;
 constexpr int kExponentMax = 1'000'000;
 
+/// mantissa * 2^power
 struct Number {
-  Integer units = 0;
-  bool infinite = false;
-  bool negative = false;
+  Integer mantissa = 0;
+  int power = 0;
 };
 
-unsigned bits_of(const Integer& value) {
-  return value == 0 ? 0 : static_cast<unsigned>(msb(value)) + 1;
+int bits_of(const Integer& value) { return value == 0 ? 0 : static_cast<int>(msb(abs(value))) + 1; }
+
+bool is_finite(const Number& number) {
+  return number.mantissa == 0 || bits_of(number.mantissa) + number.power <= kInfinitePower;
 }
 
-/// Rounds a positive number in units of 2^-(kScale + kGuardBits) to the mantissa, half to even.
-Integer rounded(Integer value) {
-  const unsigned bits = bits_of(value);
-  const unsigned dropped = std::max(bits > kMantissaBits ? bits - kMantissaBits : 0, kGuardBits);
-  const Integer one = 1;
-  const Integer half = one << (dropped - 1);
-  const Integer rest = value & ((one << dropped) - 1);
-  value >>= dropped;
-  if (rest > half || (rest == half && bit_test(value, 0))) ++value;
-  return value << (dropped - kGuardBits);
+/// The number in units of 2^power. It is rounded half to even, as the processor and printf do.
+Integer in_units(const Number& number, int power) {
+  Integer units = abs(number.mantissa);
+  if (power <= number.power) {
+    units <<= static_cast<unsigned>(number.power - power);
+  } else if (units != 0) {
+    const auto dropped = static_cast<unsigned>(power - number.power);
+    const bool has_half = bit_test(units, dropped - 1);
+    const bool has_more = lsb(units) < dropped - 1;
+    units >>= dropped;
+    if (has_half && (has_more || bit_test(units, 0))) ++units;
+  }
+  return number.mantissa < 0 ? Integer{-units} : units;
 }
 
-/// The quotient in units of 2^-kScale. std::nullopt: it is too small.
-std::optional<Integer> divided(const Integer& dividend, const Integer& divisor) {
-  Integer quotient;
+Number rounded(const Number& exact) {
+  const int power = std::max(exact.power + bits_of(exact.mantissa) - kMantissaBits, kSmallestPower);
+  return {.mantissa = in_units(exact, power), .power = power};
+}
+
+/// Exact enough to be rounded.
+Number divided(const Integer& dividend, const Integer& divisor) {
+  const int shift = std::max(kMantissaBits + kGuardBits + bits_of(divisor) - bits_of(dividend), 0);
+  Number quotient{.power = -shift};
   Integer rest;
-  divide_qr(Integer{dividend << (kScale + kGuardBits)}, divisor, quotient, rest);
-  if (rest != 0) quotient |= 1;  // decides between half and more than half
-  Integer units = rounded(std::move(quotient));
-  if (units == 0) return std::nullopt;
-  return units;
+  divide_qr(Integer{dividend << static_cast<unsigned>(shift)}, divisor, quotient.mantissa, rest);
+  if (rest != 0) quotient.mantissa |= 1;  // decides between half and more than half
+  return quotient;
 }
 
 int digit_of(char c) {
@@ -102,58 +111,49 @@ std::optional<int> exponent_of(std::string_view text, char mark) {
   return negative ? -exponent : exponent;
 }
 
-std::optional<Integer> decimal_units(std::string_view text) {
+std::optional<Number> parse_decimal(std::string_view text) {
   const auto digits = take_digits(text, 10);
   const auto exponent = exponent_of(text, 'e');
   if (!digits || !exponent) return std::nullopt;
   const std::size_t first = digits->all.find_first_not_of('0');
-  if (first == std::string::npos) return Integer{0};
+  if (first == std::string::npos) return Number{};
   const std::string significant = digits->all.substr(first);
   const int power = *exponent - digits->after_point;
   const int magnitude = power + static_cast<int>(significant.size());
   if (magnitude > kDecimalExponentMax || magnitude < -kDecimalExponentMax) return std::nullopt;
   const Integer mantissa{significant};
   const Integer scale = pow(Integer{10}, static_cast<unsigned>(std::abs(power)));
-  return power < 0 ? divided(mantissa, scale) : divided(mantissa * scale, 1);
+  return power < 0 ? divided(mantissa, scale) : Number{.mantissa = mantissa * scale};
 }
 
-std::optional<Integer> hexadecimal_units(std::string_view text) {
+std::optional<Number> parse_hexadecimal(std::string_view text) {
   const auto digits = take_digits(text, 16);
   const auto exponent = exponent_of(text, 'p');
   if (!digits || !exponent) return std::nullopt;
-  const Integer mantissa{"0x" + digits->all};
-  if (mantissa == 0) return Integer{0};
-  const int power = *exponent - 4 * digits->after_point;
-  const int magnitude = power + static_cast<int>(bits_of(mantissa));
-  constexpr int kMagnitudeMax = 4 * kDecimalExponentMax;
-  if (magnitude > kMagnitudeMax || magnitude < -kMagnitudeMax) return std::nullopt;
-  const Integer scale = Integer{1} << static_cast<unsigned>(std::abs(power));
-  return power < 0 ? divided(mantissa, scale) : divided(mantissa * scale, 1);
+  Integer mantissa{"0x" + digits->all};
+  if (mantissa == 0) return Number{};
+  return Number{.mantissa = std::move(mantissa), .power = *exponent - 4 * digits->after_point};
 }
 
+/// The result is not finite only for the words `inf` and `infinity`.
 std::optional<Number> parse(std::string_view text) {
   if (text.empty() || text.size() > kTextBytesMax) return std::nullopt;
-  Number number{.negative = text.front() == '-'};
-  if (text.front() == '-' || text.front() == '+') text.remove_prefix(1);
-  if (equal_ignoring_case(text, "inf") || equal_ignoring_case(text, "infinity")) {
-    number.infinite = true;
-    return number;
-  }
+  const bool negative = text.front() == '-';
+  if (negative || text.front() == '+') text.remove_prefix(1);
+  if (equal_ignoring_case(text, "inf") || equal_ignoring_case(text, "infinity"))
+    return Number{.mantissa = 1, .power = kInfinitePower};
   const bool hexadecimal = text.size() > 2 && text[0] == '0' && to_lower(text[1]) == 'x';
-  auto units = hexadecimal ? hexadecimal_units(text.substr(2)) : decimal_units(text);
-  if (!units || bits_of(*units) > kBitsMax) return std::nullopt;
-  number.units = number.negative ? Integer{-*units} : std::move(*units);
+  auto exact = hexadecimal ? parse_hexadecimal(text.substr(2)) : parse_decimal(text);
+  if (!exact || exact->mantissa == 0) return exact;
+  Number number = rounded(*exact);
+  if (number.mantissa == 0 || !is_finite(number)) return std::nullopt;
+  if (negative) number.mantissa = -number.mantissa;
   return number;
 }
 
-std::string text_of(const Integer& units) {
-  // Half to even, as printf rounds.
-  const Integer one = 1;
-  Integer scaled = abs(units) * pow(Integer{10}, kDecimals);
-  const Integer rest = scaled & ((one << kScale) - 1);
-  const Integer half = one << (kScale - 1);
-  scaled >>= kScale;
-  if (rest > half || (rest == half && bit_test(scaled, 0))) ++scaled;
+std::string text_of(const Number& number) {
+  const Integer scaled = in_units(
+      {.mantissa = abs(number.mantissa) * pow(Integer{10}, kDecimals), .power = number.power}, 0);
   if (scaled == 0) return "0";
 
   std::string text = scaled.str();
@@ -161,7 +161,7 @@ std::string text_of(const Integer& units) {
   text.insert(text.size() - kDecimals, 1, '.');
   text.erase(text.find_last_not_of('0') + 1);
   if (text.back() == '.') text.pop_back();
-  return units < 0 ? '-' + text : text;
+  return number.mantissa < 0 ? '-' + text : text;
 }
 
 }  // namespace
@@ -170,11 +170,12 @@ std::variant<std::string, DecimalError> add_decimals(std::string_view a, std::st
   const auto first = parse(a);
   const auto second = first ? parse(b) : std::nullopt;
   if (!second) return DecimalError::not_a_number;
-  if (first->infinite || second->infinite) return DecimalError::not_finite;
-  const Integer exact = first->units + second->units;
-  const Integer sum = rounded(Integer{abs(exact) << kGuardBits});
-  if (bits_of(sum) > kBitsMax) return DecimalError::not_finite;
-  return text_of(exact < 0 ? Integer{-sum} : sum);
+  if (!is_finite(*first) || !is_finite(*second)) return DecimalError::not_finite;
+  const int power = std::min(first->power, second->power);
+  const Number sum =
+      rounded({.mantissa = in_units(*first, power) + in_units(*second, power), .power = power});
+  if (!is_finite(sum)) return DecimalError::not_finite;
+  return text_of(sum);
 }
 
 }  // namespace proa::kv
