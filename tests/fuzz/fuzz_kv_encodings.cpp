@@ -4,13 +4,15 @@
 #include <cstdint>
 #include <string>
 
+#include "kv/detail/byte_writer.hpp"
 #include "kv/detail/dump.hpp"
 #include "kv/detail/test_support.hpp"
+#include "proa/base/checksum.hpp"
 #include "server/redis/reply_writer.hpp"
 #include "server/replica/forwarded_messages.hpp"
 
-// What the key-value server reads from its log, from other servers, and in RESTORE. The first byte
-// selects the decoder. What is accepted is also used, and must not end the server.
+// What the key-value server reads from its log and snapshots, from other servers, and in RESTORE.
+// The first byte selects the decoder. What is accepted is also used, and must not end the server.
 
 namespace proa::server {
 namespace {
@@ -67,13 +69,55 @@ void test_dump(const SharedBytes& input) {
   PROA_ASSERT(kv::restored(kv::dump_of(std::get<SharedBytes>(value))) == value);
 }
 
+/// A snapshot of one block with correct checksums. `header` decides version and number of keys.
+std::string snapshot_with(std::uint8_t header, ByteView records) {
+  const bool is_version_2 = header % 2 == 0;
+  kv::ByteWriter bytes;
+  bytes.raw(view_of("proa kv\n"));
+  bytes.fixed32(is_version_2 ? 2 : 1);
+  bytes.fixed64(header / 2 % 4);
+  if (is_version_2) {
+    bytes.fixed64(64);  // the time: some deadlines of one byte have passed
+    bytes.fixed64(0);
+  }
+  const std::uint32_t checksum = crc32c(records, crc32c(bytes.view()));
+  bytes.fixed32(static_cast<std::uint32_t>(records.size()));
+  bytes.fixed32(checksum);
+  bytes.raw(records);
+  bytes.fixed32(0);
+  bytes.fixed32(checksum);
+  return std::string{text_of(bytes.view())};
+}
+
+bool restore(kv::Store& store, const std::string& snapshot) {
+  kv::StringSource source{snapshot};
+  return store.restore(source).has_value();
+}
+
+void test_snapshot(const SharedBytes& input) {
+  if (input.empty()) return;
+  const auto header = static_cast<std::uint8_t>(input.view().front());
+  kv::Store store;
+  if (!restore(store, snapshot_with(header, input.view().subspan(1)))) return;
+  kv::Store copy;
+  PROA_ASSERT(restore(copy, kv::snapshot_of(store)));
+  PROA_ASSERT(copy.bytes() == store.bytes());
+  PROA_ASSERT(copy.expiring_key_count() == store.expiring_key_count());
+  for (kv::Store* const one : {&store, &copy}) {
+    send(kv::ask(*one, kv::QueryKind::matching));
+    send(kv::apply(*one, kv::ExpireCommand{}));
+  }
+  PROA_ASSERT(kv::snapshot_of(copy) == kv::snapshot_of(store));
+}
+
 }  // namespace
 }  // namespace proa::server
 
 // NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace proa::server;
-  constexpr std::array kTests = {&test_command, &test_read, &test_answer, &test_dump};
+  constexpr std::array kTests = {&test_command, &test_read, &test_answer, &test_dump,
+                                 &test_snapshot};
   if (size == 0) return 0;
   const proa::ByteView input = std::as_bytes(std::span{data + 1, size - 1});
   kTests[data[0] % kTests.size()](proa::SharedBytes::copy_of(input));
