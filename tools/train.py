@@ -111,6 +111,9 @@ def main() -> None:
         train_with_tries(binaries / "proa", data, with_tls)
     for clients, rounds in (("1,16", 12_000), ("256,1024", 500)):
         run(binaries / "write_costs", "--data", data, "--clients", clients, "--rounds", rounds)
+    for proposers in ("loop", "thread"):
+        run(binaries / "cluster_load", "--data", data, "--clients", "16,256,1024", "--proposers", proposers,
+            "--seconds", 2, "--compact-bytes", 200_000_000, "--leader-exits")
 
 
 if __name__ == "__main__":

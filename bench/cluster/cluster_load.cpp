@@ -36,6 +36,7 @@ struct Arguments {
   std::uint64_t entries = 0;
   bool without_metrics = false;
   bool takes_turns = false;
+  bool leader_exits = false;
 };
 
 int fail_with(const Error& error) {
@@ -141,7 +142,7 @@ Result<void> fill_log(RunningServer& leader, const Arguments& arguments) {
   return {};
 }
 
-/// Ends this process with SIGKILL. Returns only an error.
+/// Ends this process with SIGKILL, unless it fails or `arguments.leader_exits` is set.
 Result<void> run_leader(const Arguments& arguments) {
   std::string servers;
   for (const std::uint16_t port : free_ports(3)) {
@@ -192,7 +193,7 @@ Result<void> run_leader(const Arguments& arguments) {
   std::ofstream{arguments.data + kAcknowledged} << acknowledged.value;
   stop(meter.processes[1]);
   stop(meter.processes[2]);
-  stop(getpid());
+  if (!arguments.leader_exits) stop(getpid());
   return {};
 }
 
@@ -228,7 +229,10 @@ int run(Arguments arguments) {
   const std::filesystem::path data =
       std::filesystem::path{arguments.data} / ("cluster-load-" + std::to_string(getpid()));
   arguments.data = data.string();
-  run_in_child([&] { return fail_with(run_leader(arguments).error()); });
+  run_in_child([&] {
+    const Result<void> led = run_leader(arguments);
+    return led ? 0 : fail_with(led.error());
+  });
   // Reading the logs would disturb the last runs of other programs.
   if (arguments.takes_turns && std::filesystem::exists(arguments.data + kAcknowledged)) {
     (void)std::getchar();  // the logs are also checked at the end of the input
@@ -262,6 +266,8 @@ int main(int argc, char** argv) {
   app.add_flag("--without-metrics", arguments.without_metrics,
                "the leader has no metrics sink, so there are no stages_us");
   app.add_flag("--turns", arguments.takes_turns, "after each run, wait for a byte of input");
+  app.add_flag("--leader-exits", arguments.leader_exits,
+               "the leader is not killed, so it can write the counts of a profile");
   CLI11_PARSE(app, argc, argv);
   return proa::bench::run(std::move(arguments));
 }

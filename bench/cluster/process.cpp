@@ -71,7 +71,7 @@ void run_in_child(const std::function<int()>& work) {
   if (child < 0) die("fork");
   if (child == 0) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    std::_Exit(work());
+    std::exit(work());  // unlike _Exit, it writes the counts of a profile
   }
   if (waitpid(child, nullptr, 0) != child) die("waitpid");
 }
