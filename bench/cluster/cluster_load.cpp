@@ -1,6 +1,7 @@
 // Measures writes on three durable servers, one process each, on loopback. The clients run in the
 // leader's process. Prints one line of JSON per run; bench/run.py compares it with bare_write_path.
-// At the end it kills all three, and fails unless two logs hold every acknowledged write.
+// At the end it kills all three (see --leader-exits), and fails unless two logs hold every
+// acknowledged write.
 
 #include <CLI/CLI.hpp>
 #include <boost/json.hpp>
