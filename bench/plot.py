@@ -6,7 +6,7 @@ import math
 from collections.abc import Mapping
 from html import escape
 
-WIDTH, HEIGHT = 780, 420
+WIDTH, HEIGHT = 820, 420
 LEFT, RIGHT, TOP, BOTTOM = 90, 580, 30, 370  # of the axes; the names stand to their right
 COLOURS = ("#888888", "#0b62a4", "#5b9bd5", "#b5541c", "#e3a36f", "#4d7c2a", "#8e5ea2")
 Lines = Mapping[str, Mapping[int, float]]  # commits a second by clients, by name of the program

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import pathlib
 import sys
 import unittest
 import xml.dom.minidom
@@ -39,6 +40,16 @@ class Report(unittest.TestCase):
     def test_each_ratio_is_the_median_of_the_starts(self) -> None:
         bars = writes.write_bars([start(600, 100), start(900, 100), start(800, 200)])
         self.assertEqual([(bar.limit, bar.figure) for bar in bars], [(0.7, 0.8), (2.5, 3.0), (6, 6.0)])
+
+    def test_each_proposing_thread_has_its_bar_on_a_new_and_on_a_compacted_log(self) -> None:
+        programs = writes.programs_of(pathlib.Path("bin"), ("loop", "thread"), None, compact_bytes=5)
+        self.assertEqual(programs["Proa, thread, compacted log"],
+                         ["bin/cluster_load", "--proposers", "thread", "--compact-bytes", "5"])
+        rows = {name: {16: row(rate, 10)} for name, rate in zip(programs, (100, 200, 300, 400), strict=True)}
+        bars = writes.write_bars([writes.Start({16: row(1000, 10)}, {}, rows)])
+        self.assertEqual([(bar.name.split(":")[0], bar.limit, bar.figure) for bar in bars[:4]],
+                         [("16 clients, loop", 0.7, 0.1), ("16 clients, loop, compacted log", 0.7, 0.3),
+                          ("16 clients, thread", 0.6, 0.2), ("16 clients, thread, compacted log", 0.6, 0.4)])
 
     def test_a_ratio_of_the_machine_has_the_range_of_the_middle_starts(self) -> None:
         starts = [start(proa, 100) for proa in (900, 100, 500, 400, 700)]

@@ -20,14 +20,12 @@ from ports import free_ports  # noqa: E402
 BARE = "bare write path"
 TURN_SECONDS = 0.25
 SYNC = "sync of 256 B over zeros"
-COMPACTED = "loop, compacted log"  # its segments were written over before
+COMPACTED = "compacted log"  # its segments were written over before
 PEERS = {"hashicorp/raft": [], "hashicorp/raft, tuned": ["--tuned"]}
 PEER_CLIENTS = 256  # where the peers' rate is compared
 STAGES = ("append", "disk", "sync", "follower", "commit", "apply", "answer")
-# Clients, the thread their commands come from, and the least share of the bare write path's bound.
-SHARES = ((16, "loop", 0.7), (256, "loop", 0.7), (1024, "loop", 0.6),
-          (16, COMPACTED, 0.7), (256, COMPACTED, 0.7), (1024, COMPACTED, 0.6),
-          (16, "thread", 0.6), (256, "thread", 0.6), (1024, "thread", 0.5))
+# The least share of the bare write path's bound, by the thread that proposes and by clients.
+SHARES = {"loop": {16: 0.7, 256: 0.7, 1024: 0.6}, "thread": {16: 0.6, 256: 0.6, 1024: 0.5}}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -61,8 +59,8 @@ def programs_of(binaries: pathlib.Path, kinds: Sequence[str],
                 against: pathlib.Path | None, compact_bytes: int) -> dict[str, list[str]]:
     """The commands to compare, by the names that the table shows."""
     programs = {f"Proa, {kind}": proa(binaries, kind) for kind in kinds}
-    if "loop" in kinds:
-        programs[f"Proa, {COMPACTED}"] = [*proa(binaries, "loop"), "--compact-bytes", str(compact_bytes)]
+    programs |= {f"{name}, {COMPACTED}": [*command, "--compact-bytes", str(compact_bytes)]
+                 for name, command in programs.items()}
     if against is not None:
         programs |= {f"other build, {kind}": proa(against, kind) for kind in kinds}
     if (peer := binaries / "raft_load").exists():
@@ -202,7 +200,9 @@ def write_bars(starts: Sequence[Start]) -> list[Bar]:
     """Each figure is the median of the ratios of the starts, since the machine's speed changes."""
     floor, programs = starts[0].floor, starts[0].programs
     bars = single_client_bars(starts) if 1 in floor and "Proa, loop" in programs else []
-    for clients, kind, limit in SHARES:
+    shares = [(clients, kind, limit) for thread, limits in SHARES.items()
+              for kind in (thread, f"{thread}, {COMPACTED}") for clients, limit in limits.items()]
+    for clients, kind, limit in shares:
         if clients in floor and f"Proa, {kind}" in programs:
             bars.append(Bar(
                 f"{clients} clients, {kind}: commits/s / bound of the bare write path", limit,
