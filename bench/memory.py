@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import pathlib
 import shutil
 import signal
@@ -13,12 +14,13 @@ from tables import Bar, table
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
 sys.path[:0] = [str(TESTS), str(TESTS / "program")]
-from servers import Cluster, Process  # noqa: E402
+from servers import WAIT, Client, Cluster, Process  # noqa: E402
 
 # Ten thousand keys of one kibibyte: the state reaches its size in the first third.
 LOAD = ("-c", "50", "-d", "1024", "-r", "10000", "-t", "set", "-l", "-q")
 PAUSE_SECONDS = 0.4  # of the slow follower, after which it runs for as long
 PAUSES = 3  # between two restarts of the other one
+POLL_SECONDS = 0.01
 Peaks = dict[str, list[float]]  # MiB in each third of the run, by role of the server
 
 
@@ -26,6 +28,10 @@ def mebibytes(server: Process, field: str) -> float:
     """`field`: VmRSS for the resident memory, VmHWM for its peak."""
     status = pathlib.Path(f"/proc/{server.child.pid}/status").read_text(encoding="ascii")
     return int(next(line.split()[1] for line in status.splitlines() if line.startswith(field))) / 1024
+
+
+def applied_index(client: Client) -> int:
+    return int(client("INFO", "raft").partition("raft_applied_index:")[2].split()[0])
 
 
 class Peak:
@@ -43,9 +49,19 @@ class Peak:
         return max(self.ended, mebibytes(self.cluster.running[self.name], "VmHWM"))
 
     def restart(self) -> None:
+        """Waits for the replay. A snapshot during the replay would leave a longer log to each next start."""
+        port = self.cluster.member(self.name).clients
+        with contextlib.closing(Client(port)) as client:
+            before = applied_index(client)
         self.ended = self.so_far()
         self.cluster.kill(self.name)
         self.cluster.start(self.name).wait_line("ready")
+        deadline = time.monotonic() + WAIT
+        with contextlib.closing(Client(port)) as client:
+            while (applied := applied_index(client)) < before:
+                if time.monotonic() > deadline:
+                    raise RuntimeError(f"{self.name} replayed {applied} of {before} entries in {WAIT} s")
+                time.sleep(POLL_SECONDS)
 
 
 def missing() -> str:

@@ -9,12 +9,12 @@ import sys
 import time
 from typing import NamedTuple
 
-from memory import mebibytes
+from memory import applied_index, mebibytes
 from tables import Bar, table
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
 sys.path[:0] = [str(TESTS), str(TESTS / "program")]
-from servers import Client, Cluster, Process  # noqa: E402
+from servers import Cluster, Process  # noqa: E402
 
 VALUE_BYTES = 1024
 MISSED_WRITES = 50_000  # more than the leader keeps behind a snapshot and the follower's socket holds
@@ -32,10 +32,6 @@ class Step(NamedTuple):
 def write(port: int, keys: int, requests: int) -> None:
     words = ("-p", port, "-c", 50, "-P", 16, "-d", VALUE_BYTES, "-r", keys, "-n", requests, "-t", "set", "-q")
     subprocess.run(["redis-benchmark", *map(str, words)], check=True, stdout=subprocess.DEVNULL)
-
-
-def applied_index(client: Client) -> int:
-    return int(client("INFO", "raft").partition("raft_applied_index:")[2].split()[0])
 
 
 def wait_for_restore(follower: Process, index: int) -> None:
