@@ -9,7 +9,8 @@ proa_library(testing
           faults/clocks.hpp
           faults/disk_corruption.hpp faults/disk_faults.hpp faults/fault_injector.hpp
           faults/fault_injectors.hpp faults/load_faults.hpp faults/nemesis.hpp
-          faults/network_faults.hpp faults/operator.hpp faults/periodic_injector.hpp
+          faults/network_faults.hpp faults/open_calls.hpp faults/operator.hpp
+          faults/periodic_injector.hpp
           faults/preset.hpp faults/stray_connections.hpp faults/untimely_calls.hpp
           faults/wiped_servers.hpp faults/wrong_addresses.hpp
           harness/clients.hpp harness/detail/sim_machine.hpp harness/fault_phase.hpp
@@ -28,7 +29,8 @@ proa_library(testing
           check/memory_snapshot.cpp check/resources.cpp check/shadow.cpp cluster.cpp explore.cpp
           faults/blocked_work.cpp faults/clocks.cpp faults/disk_corruption.cpp faults/disk_faults.cpp
           faults/fault_injectors.cpp faults/load_faults.cpp faults/nemesis.cpp
-          faults/network_faults.cpp faults/operator.cpp faults/periodic_injector.cpp
+          faults/network_faults.cpp faults/open_calls.cpp faults/operator.cpp
+          faults/periodic_injector.cpp
           faults/stray_connections.cpp faults/untimely_calls.cpp faults/wiped_servers.cpp
           faults/wrong_addresses.cpp harness/clients.cpp
           harness/server_states.cpp harness/sim_cluster.cpp harness/sim_cluster_crashes.cpp
@@ -42,7 +44,7 @@ proa_library(testing
   TESTS   check/command_checker_test.cpp check/coverage_test.cpp check/invariants_snapshots_test.cpp
           check/invariants_test.cpp check/linearizability_test.cpp check/resources_test.cpp
           cluster_test.cpp faults/disk_corruption_test.cpp faults/disk_faults_test.cpp
-          faults/wrong_addresses_test.cpp
+          faults/open_calls_test.cpp faults/wrong_addresses_test.cpp
           replay/child_test.cpp replay/journal_test.cpp sim/link_cuts_test.cpp
           sim/power_cuts_test.cpp sim/scheduler_test.cpp sim/shared_content_test.cpp
           sim/sim_file_system_test.cpp sim/sim_network_test.cpp sim/sim_runtime_test.cpp

@@ -136,7 +136,8 @@ bool Run::accepts_commands(const std::function<void()>& before_each_slice) {
 
 bool Run::settle() {
   if (!run_until([this] { return open_calls() == 0; })) {
-    return report_late(std::to_string(open_calls()) + " calls are not answered");
+    return report_late(std::to_string(open_calls()) + " calls are not answered",
+                       describe_open_calls());
   }
   const auto is_equal = [this] { return all_equal(cluster_, commands_.last_applied()); };
   return run_until(is_equal) || report_late("the logs differ");
@@ -147,16 +148,24 @@ std::size_t Run::open_calls() const {
          (extra_fault_ == nullptr ? 0 : extra_fault_->open_futures());
 }
 
+std::string Run::describe_open_calls() const {
+  std::string text = operator_.describe_open_orders() + faults_.describe_open_futures();
+  if (extra_fault_ != nullptr) text += extra_fault_->describe_open_futures();
+  const std::size_t requests = clients_.open_attempts();
+  if (requests > 0) text += "\n  " + std::to_string(requests) + " requests of clients";
+  return text;
+}
+
 Duration Run::settle_time() const {
   return world_.cluster.config.election_timeout * kElectionTimeoutsToSettle +
          world_.cluster.request_limit + world_.load.patience + 10s;
 }
 
 /// Always returns false.
-bool Run::report_late(const std::string& what) {
+bool Run::report_late(const std::string& what, const std::string& details) {
   if (is_cut_short()) return false;
   cluster_.invariants().violated("liveness: " + what + " within " + proa::to_string(settle_time()) +
-                                 " without faults" + describe_servers(cluster_));
+                                 " without faults" + details + describe_servers(cluster_));
   return false;
 }
 

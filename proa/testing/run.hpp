@@ -67,8 +67,9 @@ class Run {
   bool accepts_commands(const std::function<void()>& before_each_slice = {});
   bool settle();
   std::size_t open_calls() const;
+  std::string describe_open_calls() const;
   Duration settle_time() const;
-  bool report_late(const std::string& what);
+  bool report_late(const std::string& what, const std::string& details = {});
 
   World world_;
   const CommandChecker& commands_;

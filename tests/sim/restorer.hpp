@@ -38,6 +38,7 @@ class Restorer final : public testing::FaultInjector {
   void suspend_until(Instant /*until*/) override {}
   void server_crashed(std::size_t server) override;
   std::size_t open_futures() const override { return at_ ? 1 : 0; }
+  std::string describe_open_futures() const override { return at_ ? "\n  restore" : ""; }
   /// Called before a leader makes a restored state durable. False refuses it.
   bool may_take_effect(std::size_t server, LogIndex last);
   const RestorerCounters& counters() const { return counters_; }

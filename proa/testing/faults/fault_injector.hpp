@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 
 #include "proa/base/time.hpp"
 
@@ -20,6 +21,8 @@ class FaultInjector {
   virtual void server_crashed(std::size_t /*server*/) {}
   /// Calls to running servers that are not answered yet. Each must be.
   virtual std::size_t open_futures() const { return 0; }
+  /// Names them for the message of a broken rule, as OpenCalls::describe does.
+  virtual std::string describe_open_futures() const { return {}; }
 };
 
 using FaultMachine [[deprecated("use FaultInjector")]] = FaultInjector;

@@ -102,6 +102,13 @@ std::size_t FaultInjectors::open_futures() const {
   return open;
 }
 
+std::string FaultInjectors::describe_open_futures() const {
+  std::string text = second_operator_.describe_open_orders();
+  for (const FaultInjector* injector : all_)
+    text += injector->describe_open_futures();
+  return text;
+}
+
 FaultCounters FaultInjectors::counters() const {
   return {.network = network_.counters(),
           .clocks = clocks_.counters(),

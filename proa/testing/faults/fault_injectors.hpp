@@ -56,6 +56,7 @@ class FaultInjectors final : public FaultInjector {
   void server_installs(std::size_t server) override;
   void server_crashed(std::size_t server) override;
   std::size_t open_futures() const override;
+  std::string describe_open_futures() const override;
   FaultCounters counters() const;
 
  private:

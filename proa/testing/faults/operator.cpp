@@ -46,32 +46,44 @@ void Operator::order() {
 }
 
 void Operator::change(std::size_t at) {
-  Raft& raft = *cluster_.raft(at);
-  const ConfigurationAt seen = raft.status().latest_configuration;
-  if (const auto lost = lost_member(seen.configuration)) {
-    return follow_change(at, raft.remove_server(*lost, seen.index), *lost);
-  }
-  const Server server = cluster_.server(any_server());
-  follow_change(at, change_of(raft, server), server.id);
+  const ConfigurationAt seen = cluster_.raft(at)->status().latest_configuration;
+  if (const auto lost = lost_member(seen.configuration)) return remove(at, *lost, seen.index);
+  change_member(at, cluster_.server(any_server()));
 }
 
 /// An order that removes a vote names the configuration that it is based on. Otherwise two orders
 /// at once could remove two votes.
-Future<LogIndex> Operator::change_of(Raft& raft, const Server& server) {
+void Operator::change_member(std::size_t at, const Server& server) {
+  Raft& raft = *cluster_.raft(at);
   const ConfigurationAt seen = raft.status().latest_configuration;
   const LogIndex based_on = random_.percent(50) ? seen.index : LogIndex{};
   const bool first_choice = random_.percent(60);
   const bool may_lose_a_voter = seen.configuration.voters() > kVotersMin && seen.index > LogIndex{};
   if (seen.configuration.has_vote(server.id) && may_lose_a_voter) {
-    return first_choice ? raft.remove_server(server.id, seen.index)
-                        : raft.demote_voter(server.id, seen.index);
+    if (first_choice) return remove(at, server.id, seen.index);
+    return follow_change({.at = at, .what = "demote_voter of " + server.id.value},
+                         raft.demote_voter(server.id, seen.index), server.id);
   }
-  const bool can_vote = !options_.is_careful || has_log_and_configuration(server);
-  if (first_choice && can_vote) return raft.add_voter(server, based_on);
   const bool is_nonvoter =
       seen.configuration.is_member(server.id) && !seen.configuration.has_vote(server.id);
-  return is_nonvoter && !first_choice ? raft.remove_server(server.id, seen.index)
-                                      : raft.add_nonvoter(server, based_on);
+  if (is_nonvoter && !first_choice) return remove(at, server.id, seen.index);
+  add(at, server, first_choice && can_vote(server), based_on);
+}
+
+void Operator::add(std::size_t at, const Server& server, bool as_voter, LogIndex based_on) {
+  Raft& raft = *cluster_.raft(at);
+  if (as_voter) {
+    return follow_change(
+        {.at = at, .what = "add_voter of " + server.id.value, .new_voter = server.id},
+        raft.add_voter(server, based_on), server.id);
+  }
+  follow_change({.at = at, .what = "add_nonvoter of " + server.id.value},
+                raft.add_nonvoter(server, based_on), server.id);
+}
+
+void Operator::remove(std::size_t at, const ServerId& server, LogIndex based_on) {
+  follow_change({.at = at, .what = "remove_server of " + server.value},
+                cluster_.raft(at)->remove_server(server, based_on), server);
 }
 
 /// A member whose machine was replaced.
@@ -82,7 +94,8 @@ std::optional<ServerId> Operator::lost_member(const Configuration& configuration
   return std::nullopt;
 }
 
-bool Operator::has_log_and_configuration(const Server& server) const {
+bool Operator::can_vote(const Server& server) const {
+  if (!options_.is_careful) return true;
   const auto number = cluster_.number_of(server.id);
   const ServerShadow& shadow = cluster_.invariants().shadow(*number);
   return !shadow.latest.empty() && shadow.log.last() > LogIndex{};
@@ -91,12 +104,14 @@ bool Operator::has_log_and_configuration(const Server& server) const {
 void Operator::transfer(std::size_t at) {
   std::optional<ServerId> to;
   if (random_.percent(50)) to = cluster_.server(any_server()).id;
-  follow(at, cluster_.raft(at)->leadership_transfer(std::move(to)),
-         [this] { ++counters_.transfers; });
+  follow({.at = at, .what = "leadership_transfer"},
+         cluster_.raft(at)->leadership_transfer(std::move(to)), [this] { ++counters_.transfers; });
 }
 
-void Operator::follow_change(std::size_t at, Future<LogIndex> future, ServerId subject) {
-  follow(at, std::move(future), [this, at, subject = std::move(subject)] { changed(at, subject); });
+void Operator::follow_change(OpenCalls::Call call, Future<LogIndex> future, ServerId subject) {
+  const std::size_t at = call.at;
+  follow(std::move(call), std::move(future),
+         [this, at, subject = std::move(subject)] { changed(at, subject); });
 }
 
 void Operator::changed(std::size_t at, const ServerId& subject) {
@@ -116,30 +131,18 @@ void Operator::changed(std::size_t at, const ServerId& subject) {
 /// The server keeps its id and the content of its disk.
 void Operator::add_again(std::size_t at, const ServerId& removed) {
   const auto number = cluster_.number_of(removed);
-  Raft* raft = cluster_.raft(at);
-  if (!number || raft == nullptr) return;
+  if (!number || cluster_.raft(at) == nullptr) return;
   const Server& server = cluster_.server(*number);
-  const bool can_vote = !options_.is_careful || has_log_and_configuration(server);
-  follow_change(at, can_vote ? raft->add_voter(server, {}) : raft->add_nonvoter(server, {}),
-                removed);
+  add(at, server, can_vote(server), {});
 }
 
 template <class T>
-void Operator::follow(std::size_t at, Future<T> future, std::function<void()> succeeded) {
-  const std::uint64_t order = ++orders_;
-  open_.emplace(order, at);
-  const std::uint64_t incarnation = cluster_.incarnation(at);
-  std::move(future).then(
-      [this, order, at, incarnation, succeeded = std::move(succeeded)](Result<T> result) {
-        if (!cluster_.runs(at, incarnation)) return;  // a crashed process answers no caller
-        open_.erase(order);
-        count_result(cluster_.invariants().coverage(), result);
-        result ? succeeded() : static_cast<void>(++counters_.refused);
-      });
-}
-
-void Operator::server_crashed(std::size_t server) {
-  std::erase_if(open_, [&](const auto& order) { return order.second == server; });
+void Operator::follow(OpenCalls::Call call, Future<T> future, std::function<void()> succeeded) {
+  open_.follow(std::move(call), std::move(future),
+               [this, succeeded = std::move(succeeded)](const Result<T>& result) {
+                 count_result(cluster_.invariants().coverage(), result);
+                 result ? succeeded() : static_cast<void>(++counters_.refused);
+               });
 }
 
 }  // namespace proa::testing

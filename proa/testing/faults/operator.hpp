@@ -1,9 +1,9 @@
 #pragma once
 
-#include <map>
 #include <optional>
 #include <set>
 
+#include "proa/testing/faults/open_calls.hpp"
 #include "proa/testing/harness/sim_cluster.hpp"
 
 namespace proa::testing {
@@ -36,31 +36,33 @@ class Operator {
 
   void start();
   void stop() { stopped_ = true; }
-  void server_crashed(std::size_t server);
-  std::size_t open_orders() const { return open_.size(); }
+  void server_crashed(std::size_t server) { open_.server_crashed(server); }
+  std::size_t open_orders() const { return open_.count(); }
+  std::string describe_open_orders() const { return open_.describe(); }
   const OperatorCounters& counters() const { return counters_; }
 
  private:
   void order_later();
   void order();
   void change(std::size_t at);
-  Future<LogIndex> change_of(Raft& raft, const Server& server);
+  void change_member(std::size_t at, const Server& server);
+  void add(std::size_t at, const Server& server, bool as_voter, LogIndex based_on);
+  void remove(std::size_t at, const ServerId& server, LogIndex based_on);
   std::optional<ServerId> lost_member(const Configuration& configuration) const;
-  bool has_log_and_configuration(const Server& server) const;
+  bool can_vote(const Server& server) const;
   void transfer(std::size_t at);
   void changed(std::size_t at, const ServerId& subject);
   void add_again(std::size_t at, const ServerId& removed);
   template <class T>
-  void follow(std::size_t at, Future<T> future, std::function<void()> succeeded);
-  void follow_change(std::size_t at, Future<LogIndex> future, ServerId subject);
+  void follow(OpenCalls::Call call, Future<T> future, std::function<void()> succeeded);
+  void follow_change(OpenCalls::Call call, Future<LogIndex> future, ServerId subject);
   std::size_t any_server() { return random_.below(cluster_.size()); }
 
   SimCluster& cluster_;
   OperatorOptions options_;
   Choices random_;
   Choices regrets_;
-  std::map<std::uint64_t, std::size_t> open_;  ///< the server that got the order, by its number
-  std::uint64_t orders_ = 0;
+  OpenCalls open_{cluster_};
   std::set<ServerId> removed_;
   OperatorCounters counters_;
   bool stopped_ = false;

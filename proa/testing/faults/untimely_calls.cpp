@@ -134,18 +134,9 @@ template <class T>
 void UntimelyCalls::follow(UntimelyCall call, std::size_t at, Future<T> future) {
   cluster_.tell(Happening::fault, at, name_of(call));
   ++counters_.made[static_cast<std::size_t>(call)];
-  const std::uint64_t order = ++calls_;
-  open_.emplace(order, at);
-  const std::uint64_t incarnation = cluster_.incarnation(at);
-  std::move(future).then([this, order, at, incarnation](Result<T> result) {
-    if (!cluster_.runs(at, incarnation)) return;  // a crashed process answers no caller
-    open_.erase(order);
-    ++(result ? counters_.succeeded : counters_.refused);
-  });
-}
-
-void UntimelyCalls::server_crashed(std::size_t server) {
-  std::erase_if(open_, [&](const auto& order) { return order.second == server; });
+  open_.follow(
+      {.at = at, .what = name_of(call)}, std::move(future),
+      [this](const Result<T>& result) { ++(result ? counters_.succeeded : counters_.refused); });
 }
 
 }  // namespace proa::testing

@@ -2,10 +2,10 @@
 
 #include <array>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <vector>
 
+#include "proa/testing/faults/open_calls.hpp"
 #include "proa/testing/faults/periodic_injector.hpp"
 
 namespace proa::testing {
@@ -44,8 +44,9 @@ class UntimelyCalls final : public PeriodicInjector {
   UntimelyCalls(SimCluster& cluster, const UntimelyCallOptions& options, Choices choices);
 
   void server_installs(std::size_t server) override;
-  void server_crashed(std::size_t server) override;
-  std::size_t open_futures() const override { return open_.size(); }
+  void server_crashed(std::size_t server) override { open_.server_crashed(server); }
+  std::size_t open_futures() const override { return open_.count(); }
+  std::string describe_open_futures() const override { return open_.describe(); }
   const UntimelyCallCounters& counters() const { return counters_; }
 
  private:
@@ -59,8 +60,7 @@ class UntimelyCalls final : public PeriodicInjector {
   template <class T>
   void follow(UntimelyCall call, std::size_t at, Future<T> future);
 
-  std::map<std::uint64_t, std::size_t> open_;  ///< the called server, by number of the call
-  std::uint64_t calls_ = 0;
+  OpenCalls open_{cluster_};
   UntimelyCallCounters counters_;
   bool waits_for_install_ = false;
 };

@@ -44,18 +44,13 @@ void WipedServers::inject(std::size_t /*fault*/, bool enabled) {
   if (seen.configuration.is_member(id)) {
     if (!may_remove(*leader, server)) return;
     announce(server, "removed, to be wiped");
-    return follow(*leader, cluster_.raft(*leader)->remove_server(id, seen.index),
-                  counters_.removed);
+    return follow({.at = *leader, .what = "remove_server of " + id.value},
+                  cluster_.raft(*leader)->remove_server(id, seen.index), counters_.removed);
   }
   if (!is_forgotten(server)) return;
   announce(server, "wiped");
   wipe(server, kind);
-  Raft* raft = cluster_.raft(*leader);
-  if (!adds_at_once || raft == nullptr) return;
-  follow(*leader,
-         may_vote_at_once_ ? raft->add_voter(cluster_.server(server), {})
-                           : raft->add_nonvoter(cluster_.server(server), {}),
-         counters_.added);
+  if (adds_at_once && cluster_.raft(*leader) != nullptr) add(*leader, cluster_.server(server));
 }
 
 /// A server that can be wiped, or the drawn one.
@@ -103,19 +98,20 @@ void WipedServers::wipe(std::size_t server, Crash kind) {
   cluster_.wipe(server);
 }
 
-void WipedServers::follow(std::size_t at, Future<LogIndex> change, std::uint64_t& succeeded) {
-  const std::uint64_t order = ++orders_;
-  open_.emplace(order, at);
-  const std::uint64_t incarnation = cluster_.incarnation(at);
-  std::move(change).then([this, order, at, incarnation, &succeeded](const Result<LogIndex>& done) {
-    if (!cluster_.runs(at, incarnation)) return;  // a crashed process answers no caller
-    open_.erase(order);
-    if (done) ++succeeded;
-  });
+void WipedServers::add(std::size_t leader, const Server& server) {
+  Raft& raft = *cluster_.raft(leader);
+  if (may_vote_at_once_) {
+    return follow({.at = leader, .what = "add_voter of " + server.id.value, .new_voter = server.id},
+                  raft.add_voter(server, {}), counters_.added);
+  }
+  follow({.at = leader, .what = "add_nonvoter of " + server.id.value},
+         raft.add_nonvoter(server, {}), counters_.added);
 }
 
-void WipedServers::server_crashed(std::size_t server) {
-  std::erase_if(open_, [&](const auto& order) { return order.second == server; });
+void WipedServers::follow(OpenCalls::Call call, Future<LogIndex> change, std::uint64_t& succeeded) {
+  open_.follow(std::move(call), std::move(change), [&succeeded](const Result<LogIndex>& done) {
+    if (done) ++succeeded;
+  });
 }
 
 }  // namespace proa::testing

@@ -1,9 +1,9 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 
+#include "proa/testing/faults/open_calls.hpp"
 #include "proa/testing/faults/periodic_injector.hpp"
 
 namespace proa::testing {
@@ -28,8 +28,9 @@ class WipedServers final : public PeriodicInjector {
  public:
   WipedServers(SimCluster& cluster, const WipeOptions& options, Choices choices);
 
-  void server_crashed(std::size_t server) override;
-  std::size_t open_futures() const override { return open_.size(); }
+  void server_crashed(std::size_t server) override { open_.server_crashed(server); }
+  std::size_t open_futures() const override { return open_.count(); }
+  std::string describe_open_futures() const override { return open_.describe(); }
   const WipeCounters& counters() const { return counters_; }
 
  private:
@@ -38,11 +39,11 @@ class WipedServers final : public PeriodicInjector {
   bool may_remove(std::size_t leader, std::size_t server) const;
   bool is_forgotten(std::size_t server) const;
   void wipe(std::size_t server, Crash kind);
-  void follow(std::size_t at, Future<LogIndex> change, std::uint64_t& succeeded);
+  void add(std::size_t leader, const Server& server);
+  void follow(OpenCalls::Call call, Future<LogIndex> change, std::uint64_t& succeeded);
 
   bool may_vote_at_once_;
-  std::map<std::uint64_t, std::size_t> open_;  ///< the server that got the order, by its number
-  std::uint64_t orders_ = 0;
+  OpenCalls open_{cluster_};
   WipeCounters counters_;
 };
 

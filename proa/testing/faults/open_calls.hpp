@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "proa/testing/harness/sim_cluster.hpp"
+
+namespace proa::testing {
+
+/// Calls to running servers that are not answered yet. Threads: one.
+class OpenCalls {
+ public:
+  struct Call {
+    std::size_t at = 0;                      ///< the called server
+    std::string what = {};                   ///< for messages, such as "remove_server of s2"
+    std::optional<ServerId> new_voter = {};  ///< of a call of add_voter
+  };
+
+  explicit OpenCalls(SimCluster& cluster) : cluster_(cluster) {}
+
+  /// Gives the result to `answered`, unless the called process has crashed by then.
+  template <class T, class Answered>
+  void follow(Call call, Future<T> future, Answered answered) {
+    const std::uint64_t number = ++newest_;
+    const std::size_t at = call.at;
+    open_.emplace(number, Open{.call = std::move(call), .since = cluster_.scheduler().now()});
+    std::move(future).then([this, number, at, process = cluster_.incarnation(at),
+                            answered = std::move(answered)](const Result<T>& result) {
+      if (!cluster_.runs(at, process)) return;
+      open_.erase(number);
+      answered(result);
+    });
+  }
+  void server_crashed(std::size_t server);
+
+  /// How many must be answered once all faults have ended.
+  std::size_t count() const;
+  /// A line for each of these. Each begins with a line break.
+  std::string describe() const;
+
+ private:
+  struct Open {
+    Call call = {};
+    Instant since = {};
+  };
+
+  bool must_be_answered(const Call& call) const;
+
+  SimCluster& cluster_;
+  std::map<std::uint64_t, Open> open_;  ///< by the number of the call
+  std::uint64_t newest_ = 0;
+};
+
+}  // namespace proa::testing
