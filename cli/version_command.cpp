@@ -7,9 +7,11 @@
 namespace proa::cli {
 
 void add_version(CLI::App& app, Run& run) {
-  app.add_subcommand("version", "Print the version.")->callback([&run] {
-    run = [] {
-      line(std::string{"proa "} + server::kVersion);
+  const std::string version = std::string{"proa "} + server::kVersion;
+  app.set_version_flag("--version", version, "Print the version and exit");
+  app.add_subcommand("version", "Print the version.")->callback([&run, version] {
+    run = [version] {
+      line(version);
       return Exit::ok;
     };
   });

@@ -63,7 +63,10 @@ class ProgramTest(unittest.TestCase):
 
 class CommandLine(ProgramTest):
     def test_version_and_help_are_printed_to_standard_output(self):
-        self.assertRegex(self.run_program("version").stdout, r"^proa \d+\.\d+\.\d+\n$")
+        for word in ("version", "--version"):
+            shown = self.run_program(word)
+            self.assertEqual((shown.returncode, shown.stderr), (OK, ""))
+            self.assertRegex(shown.stdout, r"^proa \d+\.\d+\.\d+\n$")
         for words in (["--help"], ["serve", "--help"], ["member", "add", "--help"]):
             shown = self.run_program(*words)
             self.assertEqual((shown.returncode, shown.stderr), (OK, ""))
