@@ -108,6 +108,7 @@ bool Run::heal_and_settle() {
   operator_.stop();
   if (extra_fault_ != nullptr) extra_fault_->stop();
   nemesis_.stop();
+  clients_.ask_in_order();
   if (!accepts_commands()) return false;
   clients_.stop();
   return settle();

@@ -44,6 +44,19 @@ TEST(Tape, ThatIsEmptyHasNoFaults) {
   EXPECT_GT(report.acknowledged, 0U);
 }
 
+// Without a draw on the tape each client picks s1, which the forced recovery has left out.
+TEST(Tape, LetsClientsFindTheLeaderOnceAllFaultsEnd) {
+  const auto file = testing::parse_tape(
+      "proa tape 1\n"
+      "seed 45001592\n"
+      "0.000000 | campaign slices under fire | 0 | 46\n"
+      "0.000000 | plan config | 0 | 0 0 0 0 0 0 0 2 1\n"
+      "2.000000 | nemesis strike | 2 | 374049722 6 | leave behind\n"
+      "3.625950 | nemesis strike | 4 | 48648931 20 | recover\n");
+  ASSERT_TRUE(file) << file.error().detail;
+  EXPECT_EQ(play(file->seed, file->tape, {}).violation, "");
+}
+
 TEST(Journal, ChangesNothing) {
   testing::Journal journal{100};
   const SeedReport told = run_seed({.seed = 5, .journal = &journal, .stop_after = kShort});

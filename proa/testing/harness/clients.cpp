@@ -32,6 +32,10 @@ std::size_t Clients::any_server() {
   return random_.below(cluster_.size());
 }
 
+std::size_t Clients::next_to_ask(std::size_t client) {
+  return asks_in_order_ ? (clients_[client].leader + 1) % cluster_.size() : any_server();
+}
+
 void Clients::next_round(std::size_t client) {
   if (stopped_) return;
   random_.begin("round");
@@ -47,7 +51,7 @@ void Clients::next_round(std::size_t client) {
 Raft* Clients::believed_leader(std::size_t client) {
   Raft* raft = cluster_.raft(clients_[client].leader);
   if (raft != nullptr) return raft;
-  clients_[client].leader = any_server();
+  clients_[client].leader = next_to_ask(client);
   release(client);
   return nullptr;
 }
@@ -156,13 +160,13 @@ void Clients::count_failed_read(const Error& error) {
 
 void Clients::ask_elsewhere(std::size_t client, const Error& error) {
   const auto hint = error.leader ? cluster_.number_of(error.leader->id) : std::nullopt;
-  clients_[client].leader = hint ? *hint : any_server();
+  clients_[client].leader = hint ? *hint : next_to_ask(client);
 }
 
 void Clients::give_up(AttemptId attempt) {
   const auto found = open_.find(attempt.value);
   if (found == open_.end() || !std::exchange(found->second.waited_for, false)) return;
-  clients_[found->second.client].leader = any_server();
+  clients_[found->second.client].leader = next_to_ask(found->second.client);
   release(found->second.client);
 }
 
@@ -182,7 +186,7 @@ void Clients::server_crashed(std::size_t server) {
     at = open_.erase(at);
   }
   for (const std::size_t client : waiting) {
-    clients_[client].leader = any_server();
+    clients_[client].leader = next_to_ask(client);
     release(client);
   }
 }

@@ -46,6 +46,9 @@ class Clients {
 
   void start();
   void stop() { stopped_ = true; }  ///< sends no more; open requests go on
+  /// From now on a client that looks for the leader asks one server after the other. Otherwise it
+  /// draws a server, and on a tape without these draws it asks only the first one.
+  void ask_in_order() { asks_in_order_ = true; }
   void server_crashed(std::size_t server);
   /// Sends this many writes to one server at once.
   void flood(std::size_t server, std::size_t writes);
@@ -72,6 +75,7 @@ class Clients {
 
   void next_round(std::size_t client);
   std::size_t any_server();
+  std::size_t next_to_ask(std::size_t client);
   Raft* believed_leader(std::size_t client);
   AttemptId open(std::size_t client, bool is_read);
   void give(AttemptId attempt, Raft& raft);
@@ -99,6 +103,7 @@ class Clients {
   std::uint64_t reads_ = 0;
   std::uint64_t reads_after_leader_change_ = 0;
   std::size_t read_at_ = SIZE_MAX;  ///< the server that answered the last read
+  bool asks_in_order_ = false;
   bool stopped_ = false;
 };
 
