@@ -23,18 +23,35 @@ bool newer(const SnapshotMeta& a, const SnapshotMeta& b) {
   return std::tie(a.last, a.id) > std::tie(b.last, b.id);
 }
 
+Failure crc_mismatch(const std::string& path) {
+  return fail(Errc::corrupt, path + ": the state does not match its checksum (CRC mismatch)");
+}
+
+/// Checks the state again while it is read, because a second read of a disk can return other bytes.
+/// A reader that knows the size does not read beyond it, so the read of the last bytes fails.
 class FileSource final : public ByteSource {
  public:
-  explicit FileSource(std::unique_ptr<File> file) : file_(std::move(file)) {}
+  FileSource(std::unique_ptr<File> file, std::string path, std::uint64_t size, std::uint64_t crc)
+      : file_(std::move(file)), path_(std::move(path)), size_(size), expected_crc_(crc) {}
+
   Result<std::size_t> read(std::span<std::byte> buffer) override {
+    buffer = buffer.first(std::min<std::uint64_t>(buffer.size(), size_ - at_));
     PROA_TRY(const std::size_t count, file_->read_at(at_, buffer));
+    if (count < buffer.size()) return crc_mismatch(path_);
+    const std::uint64_t crc = crc64(buffer, crc_);
+    if (at_ + count == size_ && crc != expected_crc_) return crc_mismatch(path_);
     at_ += count;
+    crc_ = crc;
     return count;
   }
 
  private:
   std::unique_ptr<File> file_;
+  std::string path_;
+  std::uint64_t size_;
+  std::uint64_t expected_crc_;
   std::uint64_t at_ = 0;
+  std::uint64_t crc_ = 0;  ///< of the bytes before at_
 };
 
 Result<std::uint64_t> crc_of(const File& file) {
@@ -321,10 +338,9 @@ Result<OpenSnapshot> FileSnapshotStore::open(const std::string& id) const {
                                    " says " + std::to_string(meta.meta.size));
   }
   PROA_TRY(const std::uint64_t crc, crc_of(*file));
-  if (meta.crc != crc) {
-    return fail(Errc::corrupt, path + ": the state does not match its checksum (CRC mismatch)");
-  }
-  return OpenSnapshot{.meta = meta.meta, .state = std::make_unique<FileSource>(std::move(file))};
+  if (meta.crc != crc) return crc_mismatch(path);
+  return OpenSnapshot{.meta = meta.meta,
+                      .state = std::make_unique<FileSource>(std::move(file), path, size, crc)};
 }
 
 Result<void> FileSnapshotStore::remove(const std::string& id) {

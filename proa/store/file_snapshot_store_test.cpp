@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -426,6 +427,27 @@ TEST(FileSnapshotStore, ReportsDamagedAndMissingSnapshots) {
   EXPECT_EQ(state_of(snapshots, "../data"), "snapshot_not_found");
   ASSERT_TRUE(disk->flip_bit(kDirectory + "/snapshots/" + id + "/state.bin", 4, 1));
   EXPECT_EQ(state_of(snapshots, id), "corrupt");
+}
+
+// A follower stores a snapshot as soon as it has all bytes, so the last ones must not be returned.
+TEST(FileSnapshotStore, HoldsBackTheEndOfAStateThatWasDamagedAfterItWasOpened) {
+  for (const std::string_view damaged : {"The state", "the statE", "the sta"}) {
+    const auto files = std::make_shared<SimFileSystem>(new_disk());
+    FileSnapshotStore snapshots(files, kDirectory, options());
+    ASSERT_TRUE(snapshots.open());
+    const std::string id = save(snapshots, meta_at(1, 1), "the state").value();
+    const auto opened = snapshots.open(id);
+    ASSERT_TRUE(opened);
+    put(*files, std::string{kDirectory}.append("/snapshots/").append(id).append("/state.bin"),
+        damaged);
+    std::array<std::byte, 7> buffer{};
+    EXPECT_EQ(opened->state->read(buffer).value(), 7U);
+    for (int times = 0; times < 2; ++times) {
+      const Result<std::size_t> end = opened->state->read(buffer);
+      ASSERT_FALSE(end) << damaged;
+      EXPECT_EQ(end.error().code, Errc::corrupt);
+    }
+  }
 }
 
 TEST(FileSnapshotStore, SyncsALargeStateInPieces) {
