@@ -115,10 +115,12 @@ void Invariants::put_in_force(ServerShadow& at, LogPosition last) {
 }
 
 // The newest durable snapshot is there, or a newer one: a crash may come after a snapshot is
-// durable and before the store reports it.
+// durable and before the store reports it. Only a start makes every listed snapshot durable: until
+// then the list may have one whose last sync has failed.
 void Invariants::snapshots_listed(std::size_t server, const std::vector<SnapshotMeta>& metas) {
   ServerShadow& at = shadows_[server];
   const LogPosition newest = metas.empty() ? LogPosition{} : metas.front().last;
+  if (at.runs && at.snapshot <= newest) return;
   const bool was_removing = !at.runs && std::exchange(at.removes_snapshot, false);
   if (was_removing || at.snapshot <= newest) {
     at.snapshot = newest;

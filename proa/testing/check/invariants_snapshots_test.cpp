@@ -23,6 +23,20 @@ TEST_F(InvariantsOfSnapshots, SnapshotsRefuseAnotherConfigurationThanTheOneInFor
   EXPECT_EQ(verdict(), "snapshots");
 }
 
+TEST_F(InvariantsOfSnapshots, AStartMustListWhatWasStoredAndNotWhatWasOnlyListed) {
+  const SnapshotMeta stored{.last = {Term{1}, LogIndex{2}}};
+  const SnapshotMeta unsynced{.last = {Term{1}, LogIndex{3}}};
+  invariants.core_state(0, {.leads = true, .term = {1}, .commit = {3}});
+  invariants.snapshot_stored(0, stored);
+  invariants.snapshots_listed(0, {unsynced, stored});
+  invariants.process_ended(0);
+  invariants.snapshots_listed(0, {stored});
+  EXPECT_EQ(verdict(), "good") << *invariants.violation();
+
+  invariants.snapshots_listed(0, {});
+  EXPECT_EQ(verdict(), "durability");
+}
+
 /// A user restores a state on s1, which makes it durable. Its last index is after all entries.
 struct InvariantsOfARestore : ThreeServers {
   InvariantsOfARestore() {
