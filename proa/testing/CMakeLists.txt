@@ -44,7 +44,7 @@ proa_library(testing
   TESTS   check/command_checker_test.cpp check/coverage_test.cpp check/invariants_snapshots_test.cpp
           check/invariants_test.cpp check/linearizability_test.cpp check/resources_test.cpp
           cluster_test.cpp faults/disk_corruption_test.cpp faults/disk_faults_test.cpp
-          faults/open_calls_test.cpp faults/wrong_addresses_test.cpp
+          faults/open_calls_test.cpp faults/wiped_servers_test.cpp faults/wrong_addresses_test.cpp
           replay/child_test.cpp replay/journal_test.cpp sim/link_cuts_test.cpp
           sim/power_cuts_test.cpp sim/scheduler_test.cpp sim/shared_content_test.cpp
           sim/sim_file_system_test.cpp sim/sim_network_test.cpp sim/sim_runtime_test.cpp

@@ -62,10 +62,17 @@ std::size_t WipedServers::subject(std::size_t drawn, const Configuration& config
   return drawn;
 }
 
+/// A majority of the other voters must still have their machines.
 bool WipedServers::may_remove(std::size_t leader, std::size_t server) const {
   const ServerShadow& leads = cluster_.invariants().shadow(leader);
-  const bool has_vote = leads.latest.has_vote(cluster_.server(server).id);
-  return leads.leading && (!has_vote || leads.latest.voters() > kVotersMin);
+  const Configuration& latest = leads.latest;
+  if (!leads.leading) return false;
+  if (!latest.has_vote(cluster_.server(server).id)) return true;
+  std::size_t left = 0;
+  for (std::size_t other = 0; other < cluster_.size(); ++other) {
+    if (other != server && latest.has_vote(cluster_.server(other).id)) ++left;
+  }
+  return latest.voters() > kVotersMin && 2 * left > latest.voters() - 1;
 }
 
 /// Its removal is committed, and no server has a configuration any more in which it votes. With two
