@@ -118,16 +118,16 @@ Result<void> BackupReader::read_header() {
 
 Result<void> BackupReader::check() {
   const long begin = std::ftell(file_.get());
-  while (left_ > 0) {
-    PROA_TRY(const SharedBytes piece, read(kPieceBytes));
-    crc_ = crc32c(piece, crc_);
-  }
+  const std::uint32_t header_crc = crc_;
+  while (left_ > 0)
+    PROA_TRY(read(kPieceBytes));
   std::array<char, 100> buffer{};
   const std::size_t count = std::fread(buffer.data(), 1, buffer.size(), file_.get());
   if (std::string_view{buffer.data(), count} != footer(crc_))
     return damaged(path_, "its checksum does not match");
   if (std::fseek(file_.get(), begin, SEEK_SET) != 0) return failed("read", path_);
   left_ = meta_.bytes;
+  checked_crc_ = std::exchange(crc_, header_crc);
   return {};
 }
 
@@ -137,6 +137,9 @@ Result<SharedBytes> BackupReader::read(std::size_t bytes_max) {
   if (count < piece.size())
     return std::ferror(file_.get()) != 0 ? failed("read", path_) : damaged(path_, "it is cut off");
   left_ -= count;
+  crc_ = crc32c(piece, crc_);
+  if (left_ == 0 && checked_crc_ && crc_ != *checked_crc_)
+    return damaged(path_, "it has changed since it was checked");
   return SharedBytes::take(std::move(piece));
 }
 

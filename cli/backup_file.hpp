@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "proa/base/bytes.hpp"
@@ -47,7 +48,8 @@ class BackupReader {
   static Result<BackupReader> open(const std::string& path);
 
   const BackupMeta& meta() const { return meta_; }
-  /// The next bytes of the state, at most `bytes_max`; empty at its end.
+  /// The next bytes of the state, at most `bytes_max`; empty at its end. Errors: corrupt, in place
+  /// of the last bytes if the file has changed since open(); io_error.
   Result<SharedBytes> read(std::size_t bytes_max);
 
  private:
@@ -59,7 +61,8 @@ class BackupReader {
   std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{nullptr, &std::fclose};
   BackupMeta meta_ = {};
   std::uint64_t left_ = 0;
-  std::uint32_t crc_ = 0;
+  std::uint32_t crc_ = 0;                          ///< of what was read
+  std::optional<std::uint32_t> checked_crc_ = {};  ///< of the whole file, once it is checked
 };
 
 }  // namespace proa::cli

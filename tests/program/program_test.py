@@ -611,6 +611,26 @@ class Backup(ProgramTest):
             self.assertEqual(client("MGET", "last", "other"), ["1", None])
             self.assertEqual(client("STRLEN", "big2"), len(big))
 
+    def test_a_backup_that_changes_before_the_confirmation_is_not_restored(self):
+        cluster = self.cluster(size=1)
+        cluster.start_all()
+        client = cluster.client("n1")
+        FailingDisk.write_until_acknowledged(client, "k", "x" * (3 << 20))
+        file = self.directory / "backup"
+        self.assertEqual(cluster.run("backup", file).returncode, OK)
+        self.assertEqual(client("SET", "k", "new"), "OK")
+        command = [PROGRAM, "restore", file, "--endpoint", cluster.endpoints]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True) as restore:
+            self.assertIn("backup", restore.stdout.readline())  # the file is checked
+            with file.open("r+b") as changed:
+                changed.seek(1 << 20)
+                changed.write(b"y")
+            _, said = restore.communicate("yes\n", timeout=WAIT)
+        self.assertEqual(restore.returncode, FAILED, said)
+        self.assertIn("it has changed since it was checked", said)
+        self.assertEqual(client("GET", "k"), "new")
+
     def test_a_server_takes_a_snapshot_on_request(self):
         cluster = self.cluster(size=1)
         cluster.start_all()
