@@ -28,7 +28,8 @@ class AfterSet final : public StableStore {
   std::span<const KeyValue> values_;
 };
 
-Result<ShadowLog> read_end(const LogStore& store, const IndexRange& range) {
+Result<ShadowLog> read_end(const LogStore& store, const EntriesSummary& summary) {
+  const IndexRange range = summary.entries;
   ShadowLog log;
   const LogIndex begin{range.last.value - std::min(range.size(), kEntriesCompared)};
   log.restart_after({.term = {}, .index = std::max(begin, previous(range.first))});
@@ -36,8 +37,8 @@ Result<ShadowLog> read_end(const LogStore& store, const IndexRange& range) {
     const Result<EntryView> part =
         store.read({.first = next(log.last()), .last = range.last}, kReadBytes);
     if (!part && part.error().code == Errc::corrupt) {
-      log.restart_after(
-          {.term = {}, .index = range.last});  // the server must detect it when it reads this part
+      // The server must detect it when it reads this part.
+      log.restart_after({.term = summary.term_starts.back().term, .index = range.last});
       return log;
     }
     if (!part) return fail(part.error());
@@ -50,9 +51,8 @@ Result<ShadowLog> read_end(const LogStore& store, const IndexRange& range) {
 
 Result<LogSummary> CheckedLogStore::open() {
   PROA_TRY(LogSummary summary, inner_->open());
-  const IndexRange range = summary.log.entries;
-  PROA_TRY(const ShadowLog end, read_end(*inner_, range));
-  invariants_->log_opened(server_, range, end);
+  PROA_TRY(const ShadowLog end, read_end(*inner_, summary.log));
+  invariants_->log_opened(server_, summary.log.entries, end);
   return summary;
 }
 

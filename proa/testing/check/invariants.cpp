@@ -126,6 +126,8 @@ void Invariants::log_opened(std::size_t server, IndexRange range, const ShadowLo
   ServerShadow& at = shadows_[server];
   const auto came_back_as = [&](const ShadowLog& expected) {
     if (range.last != expected.last() || range.first > expected.first()) return false;
+    const std::optional<Term> last_term = end.term_at(range.last);
+    if (last_term && expected.term_at(range.last).value_or(*last_term) != *last_term) return false;
     for (LogIndex i = std::max(end.first(), expected.first()); i <= range.last; i = next(i)) {
       if (*end.find(i) != *expected.find(i)) return false;
     }

@@ -58,8 +58,8 @@ class Invariants {
   void violated(std::string what);
 
   // The log store and the stable store.
-  /// The log after a start. `end` holds its last entries. The others are compared when they are
-  /// applied.
+  /// The log after a start. `end` holds its last entries, or only their last term if they are
+  /// corrupt. The others are compared when they are applied.
   void log_opened(std::size_t server, IndexRange range, const ShadowLog& end);
   void log_write_begins(std::size_t server, const LogBatch& batch);
   void log_written(std::size_t server, const LogBatch& batch);

@@ -298,6 +298,19 @@ TEST_F(InvariantsOf, RecoveryTakesAWriteInFlightWholeOrNotAtAll) {
   EXPECT_EQ(verdict(), "durability");
 }
 
+TEST_F(InvariantsOf, RecoveryTellsByTheLastTermWhetherAWriteWasKeptIfTheEndCannotBeRead) {
+  write(1, {.entries = entries(4, 1, "d")});
+  save(1, 2, "s3");
+  for (const std::uint64_t term : {1U, 2U}) {
+    invariants.log_write_begins(1, {.truncate_from = LogIndex{4}, .entries = entries(4, 2, "x")});
+    ShadowLog unread;
+    unread.restart_after({.term = {term}, .index = {4}});
+    invariants.log_opened(1, {.first = {1}, .last = {4}}, unread);
+    EXPECT_EQ(invariants.shadow(1).log.term_at({4}), Term{term});
+  }
+  EXPECT_EQ(verdict(), "good") << *invariants.violation();
+}
+
 TEST_F(InvariantsOf, RecoveryRefusesAShorterLogThanWasConfirmed) {
   ShadowLog shorter = invariants.shadow(1).log;
   shorter.truncate_suffix({3});
