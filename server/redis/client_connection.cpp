@@ -12,6 +12,8 @@ namespace proa::server {
 
 namespace {
 constexpr std::size_t kReceiveChunkBytes = std::size_t{16} << 10;
+/// Of a batch with several reads. A follower sends it to the leader in one call.
+constexpr std::size_t kReadBatchBytesMax = std::size_t{1} << 20;
 
 /// A web page can make a browser send an HTTP request here, whose body would be read as commands.
 /// Such a request begins with POST or soon has the line `Host:`.
@@ -225,7 +227,9 @@ bool ClientConnection::add_to_batch(DataRequest request) {
     return true;
   }
   const auto* const command = std::get_if<kv::Command>(&request);
-  if (command != nullptr && in_flight(Route::read) > 0) return wait_for(Wait::reads);
+  const bool joins_reads =
+      command == nullptr && replies_.request_bytes() + request_->bytes <= kReadBatchBytesMax;
+  if (in_flight(Route::read) > 0 && !joins_reads) return wait_for(Wait::reads);
   const bool may_overtake =
       command == nullptr && in_flight(Route::write) == 0 && in_flight(Route::logged_read) > 0;
   if (may_overtake) return wait_for(Wait::replies);
@@ -246,7 +250,9 @@ bool ClientConnection::add_to_batch(DataRequest request) {
 void ClientConnection::submit_batches() {
   Replica& replica = *session_.server->replica;
   if (!writes_.empty()) replica.write(std::exchange(writes_, {}));
-  if (!reads_.empty()) replica.read(std::exchange(reads_, {}));
+  // The replica answers batches of reads in any order, so it gets one at a time.
+  const bool has_reads = in_flight(Route::read) > reads_.size();
+  if (!reads_.empty() && !has_reads) replica.read(std::exchange(reads_, {}));
 }
 
 // ---- Replies ----
@@ -325,7 +331,7 @@ void ClientConnection::flush() {
   } while (outbox_.empty() && replies_.is_next_known());
   if (is_finishing_ && replies_.empty() && outbox_.empty()) return end();
   count_memory();
-  if (wait_is_over()) handle_requests();
+  wait_is_over() ? handle_requests() : submit_batches();
 }
 
 void ClientConnection::write_replies() {

@@ -19,7 +19,8 @@ namespace proa::server {
 /// own writes, and none that it sent after the read. So a read that follows unanswered writes is
 /// ordered by the log, and a pipeline that mixes both goes to the replica as one batch. Other reads
 /// need no entry of the log; they wait until those in the log are answered, and a write waits until
-/// they are. The limits of RedisServerOptions stop it from reading more requests.
+/// they are. Reads that arrive while the replica has a batch of reads form the next batch. The
+/// limits of RedisServerOptions stop it from reading more requests.
 /// After malformed bytes the connection is closed, once the requests before them are answered. So
 /// it is when the client has closed it, or only its sending half: what has arrived is carried out.
 /// Threads: the loop.

@@ -3,9 +3,11 @@
 namespace proa::server {
 namespace {
 
+using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using ::testing::Le;
 using ::testing::Not;
 
 struct ClientConnectionTest : RedisServerTest {};
@@ -75,6 +77,40 @@ TEST_F(ClientConnectionTest, AReadDoesNotOvertakeOneInTheLog) {
   settle();
   answer();
   EXPECT_EQ(take_received(client), "+OK\r\n$1\r\n2\r\n$1\r\n2\r\n");
+}
+
+// The replica answers batches in any order: it asks again for the first if the leader changes.
+TEST_F(ClientConnectionTest, AReadDoesNotOvertakeAnEarlierBatchOfReads) {
+  start();
+  Client& client = connect();
+  Client& other = connect();
+  send(client, "GET k\r\n");
+  std::vector<Read> first = std::exchange(replica->reads, {});
+  ASSERT_EQ(first.size(), 1U);
+  send(client, "GET k\r\n");
+  send(client, "GET k\r\n");
+  answer();
+  ask(other, "SET k 1\r\n");
+  first[0].done(replica->store.answer(first[0].query));
+  settle();
+  answer();
+  EXPECT_EQ(take_received(client), "$1\r\n1\r\n$1\r\n1\r\n$1\r\n1\r\n");
+  EXPECT_THAT(replica->read_batches, ElementsAre(1U, 2U));
+}
+
+// A follower sends a batch to the leader in one call, whose size is limited.
+TEST_F(ClientConnectionTest, ReadsThatWaitMakeNoBatchAboveAMebibyte) {
+  start();
+  Client& client = connect();
+  for (int i = 0; i < 40; ++i)
+    client.to_send += "GET " + std::string(60000, 'k') + "\r\n";
+  for (int round = 0; round < 10; ++round) {
+    for (int i = 0; i < 100; ++i)
+      settle();
+    answer();
+  }
+  EXPECT_EQ(take_received(client).size(), 40 * std::string_view{"$-1\r\n"}.size());
+  EXPECT_THAT(replica->read_batches, Each(Le(17U)));
 }
 
 TEST_F(ClientConnectionTest, AWriteWaitsForTheReadsBeforeIt) {

@@ -70,6 +70,7 @@ class Replica {
   /// executed.
   virtual void write(std::vector<Write> batch) = 0;
   /// Linearizable: each reply includes every write that any server acknowledged before the call.
+  /// The reads of a batch take effect in its order; open batches may overtake each other.
   virtual void read(std::vector<Read> batch) = 0;
   virtual ReplicaStatus status() const = 0;
   /// An estimate of the memory that keys and values use on this server. Quick.
