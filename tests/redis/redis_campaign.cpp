@@ -37,6 +37,7 @@ constexpr Duration kSettle = 30s;
 constexpr Duration kCatchUp = 1s;    ///< several heartbeats
 constexpr Duration kPatience = 12s;  ///< time that a client waits for a reply
 constexpr std::size_t kPipelineMax = 8;
+constexpr Duration kGapMax = 10ms;  ///< between the requests of a pipeline
 constexpr Duration kFaultEvery = 1500ms;
 constexpr Duration kClockStepEvery = 10s;
 constexpr Duration kClockAheadMax = 3s;  ///< of simulated time, or behind it
@@ -153,6 +154,9 @@ class Campaign {
     if (cluster_.leader() != server) ++tally_.through_followers;
     const bool may_watch = kKeyUses[key] == KeyUse::number || kKeyUses[key] == KeyUse::value;
     if (may_watch && random_.percent(20)) return watch(client, server, name_of(key));
+    if (random_.percent(10)) {
+      return ask(client, server, std::vector<Request>(kPipelineMax, read_of(name_of(key))));
+    }
     std::vector<Request> pipeline{draw(key)};
     while (random_.percent(30) && pipeline.size() < kPipelineMax)
       pipeline.push_back(draw(key));
@@ -171,6 +175,7 @@ class Campaign {
       if (request.lifetime > Duration{}) lifetimes_[*request.operation.expected] = request.lifetime;
       requests.emplace_back(request.words.begin(), request.words.end());
     }
+    const Duration gap = random_.percent(50) ? up_to(kGapMax) : Duration{};
     clients_[client]->ask_all(
         cluster_.client_address(server), requests, kPatience,
         [this, client, pipeline = std::move(pipeline), position = std::size_t{0},
@@ -179,7 +184,8 @@ class Campaign {
           check_order(operation, reply, seen);
           answered(operation, reply);
           if (++position == pipeline.size()) think(client);
-        });
+        },
+        gap);
   }
 
   /// Reads a key and, a little later, writes its next value in a transaction that needs the key
@@ -305,6 +311,7 @@ class Campaign {
   void inject() {
     const std::size_t victim =
         random_.percent(60) && cluster_.leader() ? *cluster_.leader() : random_.below(kServers);
+    if (random_.percent(20)) return transfer(victim);
     if (random_.percent(40)) return crash(victim);
     if (random_.percent(40)) return pause(victim);
     const auto mode = static_cast<testing::CutMode>(random_.below(3));
@@ -315,6 +322,14 @@ class Campaign {
       if (both_ways) cluster_.cut(other, victim, mode);
     }
     cluster_.scheduler().after(up_to(3s), kTag, [this] { cluster_.heal_links(); });
+  }
+
+  /// It may fail, and does on a follower. Clients must get right answers in any case.
+  void transfer(std::size_t victim) {
+    if (cluster_.raft(victim) == nullptr) return;
+    cluster_.raft(victim)->leadership_transfer().then([this](const Result<void>& done) {
+      if (done) ++tally_.transfers;
+    });
   }
 
   /// Long enough for the election of another leader.
@@ -425,6 +440,7 @@ void CampaignTally::add(const CampaignTally& other) {
   through_followers += other.through_followers;
   leader_crashes += other.leader_crashes;
   pauses += other.pauses;
+  transfers += other.transfers;
   snapshots_taken += other.snapshots_taken;
   snapshots_restored += other.snapshots_restored;
   deadlines += other.deadlines;

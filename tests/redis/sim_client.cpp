@@ -23,10 +23,12 @@ void SimClient::disconnect() {
   stream_.reset();
   received_.clear();
   unsent_.clear();
+  later_.clear();
+  runtime_->cancel_timer(std::exchange(gap_timer_, {}));
 }
 
 void SimClient::ask_all(const ServerAddress& server, const std::vector<Arguments>& requests,
-                        Duration limit, Done done) {
+                        Duration limit, Done done, Duration gap) {
   PROA_ASSERT(!busy());
   PROA_ASSERT(!requests.empty());
   done_ = std::move(done);
@@ -34,10 +36,12 @@ void SimClient::ask_all(const ServerAddress& server, const std::vector<Arguments
   timer_ = runtime_->start_timer(runtime_->now() + limit, [this] { finish(std::nullopt); });
   if (server != server_) disconnect();
   server_ = server;
-  unsent_.clear();
-  for (const Arguments& arguments : requests)
-    unsent_ += resp::encode_request(arguments);
-  if (stream_ != nullptr) return write();
+  gap_ = gap;
+  for (const Arguments& arguments : requests) {
+    if (later_.empty() || gap > Duration{}) later_.emplace_back();
+    later_.back() += resp::encode_request(arguments);
+  }
+  if (stream_ != nullptr) return send_next();
   dialing_ = layer_->dial(server_, limit, [this](Result<std::unique_ptr<Stream>> stream) {
     on_connected(std::move(stream));
   });
@@ -47,6 +51,12 @@ void SimClient::on_connected(Result<std::unique_ptr<Stream>> stream) {
   if (!stream) return finish(std::nullopt);
   stream_ = std::move(*stream);
   await_bytes();
+  send_next();
+}
+
+void SimClient::send_next() {
+  unsent_ = std::move(later_.front());
+  later_.pop_front();
   write();
 }
 
@@ -55,8 +65,9 @@ void SimClient::write() {
   const auto taken = stream_->write_some({&piece, 1});
   if (!taken) return finish(std::nullopt);
   unsent_.erase(0, *taken);
-  if (unsent_.empty()) return;
-  stream_->when_writable([this] { write(); });
+  if (!unsent_.empty()) return stream_->when_writable([this] { write(); });
+  if (later_.empty()) return;
+  gap_timer_ = runtime_->start_timer(runtime_->now() + gap_, [this] { send_next(); });
 }
 
 void SimClient::await_bytes() {

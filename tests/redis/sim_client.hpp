@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -31,15 +32,17 @@ class SimClient {
   void ask(const ServerAddress& server, const Arguments& arguments, Duration limit, Done done) {
     ask_all(server, {arguments}, limit, std::move(done));
   }
-  /// Sends a pipeline. `done` runs once for each request, in their order.
+  /// Sends a pipeline, with `gap` between its requests. `done` runs once for each request, in their
+  /// order.
   void ask_all(const ServerAddress& server, const std::vector<Arguments>& requests, Duration limit,
-               Done done);
+               Done done, Duration gap = {});
   bool busy() const { return static_cast<bool>(done_); }
   bool is_connected() const { return stream_ != nullptr; }
   void disconnect();
 
  private:
   void on_connected(Result<std::unique_ptr<Stream>> stream);
+  void send_next();
   void write();
   void await_bytes();
   void on_readable();
@@ -50,6 +53,9 @@ class SimClient {
   ServerAddress server_ = {};
   std::unique_ptr<Dialing> dialing_ = {};
   std::unique_ptr<Stream> stream_ = {};
+  std::deque<std::string> later_ = {};  ///< each is sent after a gap
+  Duration gap_ = {};
+  TimerId gap_timer_ = {};
   std::string unsent_ = {};
   std::string received_ = {};
   TimerId timer_ = {};
