@@ -17,8 +17,9 @@ class Call final : public Responses {
     commands_.reserve(entries.size());
   }
 
+  bool is_stored(const Entry& entry) const { return entry.index <= done_; }
+
   void add(const Entry& entry) {
-    if (entry.index <= done_) return;
     commands_.push_back({.index = entry.index,
                          .term = entry.term,
                          .appended_at = entry.appended_at,
@@ -56,7 +57,7 @@ Result<void> run(Fsm& fsm, const Entry& entry, Call& call, LogIndex& last_change
   switch (entry.kind) {
     case EntryKind::command:
       last_change = entry.index;
-      call.add(entry);
+      if (!call.is_stored(entry)) call.add(entry);
       return {};
     case EntryKind::noop:
     case EntryKind::barrier:
@@ -67,7 +68,7 @@ Result<void> run(Fsm& fsm, const Entry& entry, Call& call, LogIndex& last_change
       PROA_TRY(const Configuration configuration, wire::decode_configuration(entry.data));
       call.flush();
       last_change = entry.index;
-      fsm.configuration_committed(entry.index, configuration);
+      if (!call.is_stored(entry)) fsm.configuration_committed(entry.index, configuration);
       return {};
     }
   }

@@ -19,7 +19,7 @@ struct FsmAnswers {
 };
 
 /// Runs entries through the state machine in order. Commands go into one call of Fsm::apply until a
-/// configuration comes between them. The state machine sees no no-ops and barriers, and no commands
+/// configuration comes between them. The state machine sees no no-ops and barriers, and no entries
 /// up to its durable_index(). Errors: corrupt, for an unknown kind of entry or a configuration that
 /// does not decode. Threads: the fsm lane.
 Result<void> run(Fsm& fsm, const EntryView& entries, FsmAnswers& answers);

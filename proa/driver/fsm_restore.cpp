@@ -103,11 +103,12 @@ Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std
   }
   if (on_progress)
     on_progress({.kind = LongWork::Kind::restore_snapshot, .total = snapshot->meta.size});
+  const LogIndex last = std::max(applied, fsm.durable_index());
   Result<StateBefore> before = state_of(fsm);
   Result<void> restored = restore(fsm, *snapshot, std::move(on_progress));
   if (restored) return {};
   Error& why = restored.error();
-  const Result<void> is_whole = before ? put_back(fsm, *before, applied) : fail(before.error());
+  const Result<void> is_whole = before ? put_back(fsm, *before, last) : fail(before.error());
   why.outcome = is_whole ? Outcome::not_executed : Outcome::unknown;
   if (!is_whole) {
     why.detail += "; the state before cannot be restored either: " + is_whole.error().detail;

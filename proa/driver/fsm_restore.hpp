@@ -17,7 +17,7 @@ Result<void> restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progr
 /// Restores the state machine from the stored snapshot `id`. If that fails, the state machine gets
 /// back the state that it had, and the error has
 /// Outcome::not_executed. After any other error its state is undefined. Threads: the fsm lane.
-/// `applied`: the last entry that the state machine has.
+/// `applied`: the last entry that this process has applied.
 Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std::string& id,
                              LogIndex applied, OnProgress on_progress = {});
 

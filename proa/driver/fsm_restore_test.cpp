@@ -30,25 +30,45 @@ struct RefusingFsm final : Fsm {
     text = text_of(bytes);
     return {};
   }
+  Result<void> restore(ByteSource& source, LogIndex last) override {
+    durable = last;
+    return restore(source);
+  }
+  LogIndex durable_index() const override { return durable; }
+  LogIndex durable = {};
   bool writes_halves = false;
   std::string text;
 };
 
-TEST(ARefusedSnapshot, LeavesTheStateAlsoIfAViewThatWritesOnceRefersToIt) {
+struct ARefusedSnapshot : ::testing::Test {
+  void SetUp() override {
+    const auto sink = snapshots.create({.last = {.term = {1}, .index = {9}}});
+    ASSERT_TRUE(sink && (*sink)->write(view_of("bad")) && (*sink)->close());
+    id = (*sink)->id();
+  }
   MemorySnapshotStore snapshots;
-  const auto sink = snapshots.create({.last = {.term = {1}, .index = {9}}});
-  ASSERT_TRUE(sink && (*sink)->write(view_of("bad")) && (*sink)->close());
+  std::string id;
+};
+
+TEST_F(ARefusedSnapshot, LeavesTheStateAlsoIfAViewThatWritesOnceRefersToIt) {
   for (const std::size_t bytes : {10U, 17U << 20}) {
     for (const bool writes_halves : {false, true}) {
       RefusingFsm fsm;
       fsm.writes_halves = writes_halves;
       fsm.text.assign(bytes, 'x');
-      const auto restored = restore_or_keep(fsm, snapshots, (*sink)->id(), LogIndex{3});
+      const auto restored = restore_or_keep(fsm, snapshots, id, LogIndex{3});
       ASSERT_FALSE(restored);
       EXPECT_EQ(restored.error().outcome, Outcome::not_executed);
       EXPECT_EQ(fsm.text.size(), bytes);
     }
   }
+}
+
+TEST_F(ARefusedSnapshot, LeavesTheIndexOfAStateMachineThatIsAheadOfItsServer) {
+  RefusingFsm fsm;
+  fsm.durable = {5};
+  ASSERT_FALSE(restore_or_keep(fsm, snapshots, id, LogIndex{3}));
+  EXPECT_EQ(fsm.durable, LogIndex{5});
 }
 
 }  // namespace

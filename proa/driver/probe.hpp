@@ -13,7 +13,7 @@ namespace proa::driver {
 class Probe {
  public:
   virtual ~Probe() = default;
-  /// Called once, first, with the state from disk.
+  /// Called once, before the first turn, with the state from disk.
   virtual void restored(const core::StoredState&) {}
   /// The effects that the core gave in this turn, before they are carried out, and the core's state
   /// after them.
@@ -24,8 +24,8 @@ class Probe {
   virtual void appended(const EntryView&) {}
   /// On the log lane: these are on disk.
   virtual void persisted(const std::optional<HardState>&, const LogBatch&) {}
-  /// On the fsm lane: entries that the state machine is about to run, with no-ops and
-  /// configurations.
+  /// On the fsm lane or in Raft::create: entries that the state machine is about to run, with
+  /// no-ops and configurations.
   virtual void applied(const EntryView&) {}
 };
 

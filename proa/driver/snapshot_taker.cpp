@@ -41,6 +41,16 @@ Result<OpenSnapshot> open_in(const SnapshotStore& snapshots, const std::string& 
   return refused(Errc::snapshot_not_found, "this server has no snapshot; take one first");
 }
 
+/// After a start, a state machine with a storage of its own may be ahead of `applied`. A snapshot
+/// would then hold commands after its index, and its readers would apply them again.
+Result<std::unique_ptr<Fsm::Snapshot>> view_at(LogIndex applied, Fsm& fsm) {
+  const LogIndex stored = fsm.durable_index();
+  if (stored <= applied) return fsm.snapshot();
+  return fail(busy_error("the state machine has stored the entries up to " + to_string(stored) +
+                         ", but this server has reached only " + to_string(applied) +
+                         " since its start; try again when it has caught up"));
+}
+
 }  // namespace
 
 struct SnapshotTaker::Job {
@@ -172,7 +182,7 @@ void SnapshotTaker::begin(LogPosition newest) {
   busy_ = true;
   auto job = std::make_shared<Job>(Job{.newest = newest, .begun = parts_.runtime->now()});
   around_.applier.between_calls(
-      {.on_lane = [job, fsm = parts_.fsm](LogIndex) { job->view = fsm->snapshot(); },
+      {.on_lane = [job, fsm = parts_.fsm](LogIndex applied) { job->view = view_at(applied, *fsm); },
        .done = lifetime_.guard([this, job](Duration took) {
          parts_.metrics->add_time(metric::kFsmSnapshot, took);
          on_view(job);

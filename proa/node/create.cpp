@@ -67,12 +67,13 @@ Result<core::StoredState> recover(const RaftParts& parts) {
 
 /// With restore_committed_logs, all entries known to be committed are applied before create
 /// returns.
-Result<LogIndex> replay(const RaftParts& parts, const core::StoredState& restored) {
+Result<LogIndex> replay(const RaftParts& parts, const core::StoredState& restored,
+                        driver::Probe* probe) {
   const LogIndex applied = restored.snapshot ? restored.snapshot->last.index : LogIndex{};
   if (!parts.config.restore_committed_logs) return applied;
   const LogIndex until = std::min(restored.log.commit_hint, restored.log.log.entries.last);
-  PROA_TRY(replay(*parts.fsm, *parts.logs, {.first = next(applied), .last = until},
-                  *parts.config.logger));
+  PROA_TRY(replay(*parts.fsm, *parts.logs, {.first = next(applied), .last = until}, parts.config,
+                  probe));
   return std::max(applied, until);
 }
 
@@ -128,7 +129,7 @@ Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<drive
       std::make_shared<FsmGuard>(std::move(parts.fsm), parts.config.logger, checks_snapshots);
   PROA_TRY(const std::shared_ptr<CallPort> calls, calls_of(parts));
   PROA_TRY(core::StoredState restored, recover(parts));
-  PROA_TRY(const LogIndex applied, replay(parts, restored));
+  PROA_TRY(const LogIndex applied, replay(parts, restored, probe.get()));
 
   auto inner = std::make_unique<Raft::Inner>();
   inner->transport = parts.transport;

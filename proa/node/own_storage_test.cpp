@@ -1,10 +1,11 @@
 // Goal: a state machine that keeps its state on a disk of its own gets everything once. Method: a
-// server of one with stores in memory is started several times, and takes a snapshot each time.
+// server of one with stores in memory is started several times.
 
 #include <gtest/gtest.h>
 
 #include "proa/node/bootstrap.hpp"
 #include "proa/node/raft.hpp"
+#include "proa/node/recover.hpp"
 #include "proa/store/memory_log_store.hpp"
 #include "proa/store/memory_snapshot_store.hpp"
 #include "proa/store/memory_stable_store.hpp"
@@ -49,6 +50,17 @@ struct DatabaseFsm final : Fsm {
 };
 
 struct OwnStorage : ::testing::Test {
+  void SetUp() override {
+    config.local_id = {"a"};
+    ASSERT_TRUE(bootstrap_cluster(config, {*logs, *stable, *snapshots}, alone));
+  }
+  /// One process of the server, which adds 1 so many times.
+  void run_and_add(int times) {
+    const std::unique_ptr<Raft> raft = start();
+    ASSERT_TRUE(await(raft->wait_leader()));
+    for (int added = 0; added < times; ++added)
+      ASSERT_TRUE(await(raft->apply(bytes_of(std::int64_t{1}))));
+  }
   std::unique_ptr<Raft> start() {
     const auto runtime =
         std::make_shared<testing::SimRuntime>(scheduler, testing::SimRuntimeOptions{}, ++runs);
@@ -68,6 +80,7 @@ struct OwnStorage : ::testing::Test {
     return *std::move(done);
   }
 
+  const Configuration alone{.servers = {{.id = {"a"}, .address = {"a"}}}};
   Config config;
   std::shared_ptr<MemoryLogStore> logs = std::make_shared<MemoryLogStore>();
   std::shared_ptr<MemoryStableStore> stable = std::make_shared<MemoryStableStore>();
@@ -81,9 +94,6 @@ struct OwnStorage : ::testing::Test {
 
 // Each run ends with a barrier, which the state machine does not see.
 TEST_F(OwnStorage, IsNotRestoredFromASnapshotWithoutLaterCommands) {
-  config.local_id = {"a"};
-  const Configuration alone{.servers = {{.id = {"a"}, .address = {"a"}}}};
-  ASSERT_TRUE(bootstrap_cluster(config, {*logs, *stable, *snapshots}, alone));
   for (std::int64_t run = 1; run <= 3; ++run) {
     const std::unique_ptr<Raft> raft = start();
     ASSERT_NE(raft, nullptr) << "run " << run;
@@ -95,6 +105,42 @@ TEST_F(OwnStorage, IsNotRestoredFromASnapshotWithoutLaterCommands) {
     EXPECT_EQ(taken->last.index, database.index);
     EXPECT_EQ(database.total, run) << "no command was applied twice";
   }
+}
+
+// The log begins with a configuration, whose index the state machine stores when it gets it.
+TEST_F(OwnStorage, GetsNoCommandAgainAfterAnOldConfiguration) {
+  config.apply_entries_max = 2;
+  run_and_add(5);
+  run_and_add(1);
+  EXPECT_EQ(database.total, 6);
+}
+
+// The log does not say that its last entry is committed, so that one waits for an election.
+TEST_F(OwnStorage, GivesNoSnapshotWhileItIsAheadOfItsServer) {
+  run_and_add(3);
+  const LogIndex stored = database.index;
+  const std::unique_ptr<Raft> raft = start();
+  while (raft->status().applied_index < previous(stored) && scheduler.run_next()) {
+  }
+  const Result<SnapshotMeta> early = await(raft->snapshot());
+  ASSERT_FALSE(early) << "the state of " << stored.value << " as " << to_string(early->last);
+  EXPECT_EQ(early.error().code, Errc::busy);
+
+  ASSERT_TRUE(await(raft->wait_leader()));
+  ASSERT_TRUE(await(raft->barrier()));
+  const Result<SnapshotMeta> taken = await(raft->snapshot());
+  ASSERT_TRUE(taken) << to_string(taken.error());
+  EXPECT_EQ(taken->last.index, stored);
+}
+
+// The end of the log was damaged, but the state machine has its commands.
+TEST_F(OwnStorage, SkipsNoNewCommandAfterARecoveryFromAShorterLog) {
+  run_and_add(3);
+  database = {.total = 13, .index = database.index + 10};
+  DatabaseFsm fsm{database};
+  ASSERT_TRUE(recover_cluster(config, fsm, {*logs, *stable, *snapshots}, alone));
+  run_and_add(1);
+  EXPECT_EQ(database.total, 14);
 }
 
 }  // namespace

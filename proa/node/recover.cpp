@@ -1,5 +1,6 @@
 #include "proa/node/recover.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "proa/driver/hard_state.hpp"
@@ -54,9 +55,11 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
   PROA_TRY(const std::optional<SnapshotMeta> snapshot,
            restore_newest(guarded, stores.snapshots, *config.logger));
   const LogIndex covered = snapshot ? snapshot->last.index : LogIndex{};
-  const LogPosition last = last_of(log, snapshot);
-  PROA_TRY(
-      replay(guarded, stores.logs, {.first = next(covered), .last = last.index}, *config.logger));
+  LogPosition last = last_of(log, snapshot);
+  PROA_TRY(replay(guarded, stores.logs, {.first = next(covered), .last = last.index}, config));
+  // The state machine may have stored entries that a damaged log has lost. It would skip new
+  // commands that got their indexes.
+  last.index = std::max(last.index, guarded.durable_index());
   PROA_TRY(const ClusterId cluster, cluster_in(snapshot, stores.logs, log));
   // As in hashicorp/raft the configuration gets index 1. No entry that remains contradicts it.
   PROA_TRY(store(guarded, stores.snapshots,

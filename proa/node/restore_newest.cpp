@@ -58,13 +58,17 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
   return fail(Errc::corrupt, "failed to load any existing snapshots:" + failures);
 }
 
-Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, Logger& logger) {
-  driver::OnProgress on_progress = progress_lines(logger, kEntriesPerLineMin);
+Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, const Config& config,
+                    driver::Probe* probe) {
+  driver::OnProgress on_progress = progress_lines(*config.logger, kEntriesPerLineMin);
   while (!range.empty()) {
     on_progress({.kind = LongWork::Kind::apply_log,
                  .done = previous(range.first).value,
                  .total = range.last.value});
-    PROA_TRY(const EntryView entries, logs.read(range, kReplayBytes));
+    const LogIndex last = std::min(range.last, previous(range.first) + config.apply_entries_max);
+    PROA_TRY(const EntryView entries,
+             logs.read({.first = range.first, .last = last}, kReplayBytes));
+    if (probe != nullptr) probe->applied(entries);
     driver::FsmAnswers no_callers;
     PROA_TRY(driver::run(fsm, entries, no_callers));
     range.first = next(entries.last_index());

@@ -49,6 +49,18 @@ TEST_F(Starting, AppliesWhatIsKnownToBeCommittedBeforeItReturnsIfAsked) {
   }
 }
 
+TEST_F(Starting, AppliesNoMoreEntriesAtOnceThanLater) {
+  found("a");
+  for (const char* text : {"a", "b", "c", "d", "e", "f"})
+    write(text);
+  stop("a");
+  nodes["a"].config.restore_committed_logs = true;
+  nodes["a"].config.apply_entries_max = 2;
+  start("a");
+  EXPECT_EQ(nodes["a"].fsm->text(), "abcde");
+  EXPECT_EQ(nodes["a"].fsm->largest_batch, 2U);
+}
+
 TEST_F(Starting, AFollowerAgainBeginsNoElection) {
   found("abc");
   const std::string leader = wait_for_leader();

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -23,6 +24,7 @@ namespace proa {
 /// As TextFsm, and notes what else it hears.
 struct NotingFsm final : Fsm {
   void apply(std::span<const Committed> batch, Responses& responses) override {
+    largest_batch = std::max(largest_batch, batch.size());
     state.apply(batch, responses);
   }
   Result<std::unique_ptr<Snapshot>> snapshot() override {
@@ -40,6 +42,7 @@ struct NotingFsm final : Fsm {
   const std::string& text() const { return state.text; }
 
   TextFsm state;
+  std::size_t largest_batch = 0;
   int views = 0;
   LogIndex restored = {};
   Configuration configuration = {};

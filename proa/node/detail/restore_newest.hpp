@@ -3,6 +3,8 @@
 #include <optional>
 
 #include "proa/base/logger.hpp"
+#include "proa/driver/probe.hpp"
+#include "proa/model/config.hpp"
 #include "proa/port/fsm.hpp"
 #include "proa/port/log_store.hpp"
 #include "proa/port/snapshot_store.hpp"
@@ -15,7 +17,8 @@ namespace proa {
 Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots,
                                                    Logger& logger);
 
-/// Runs the entries through the state machine.
-Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, Logger& logger);
+/// Runs the entries through the state machine, at most Config::apply_entries_max at once.
+Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, const Config& config,
+                    driver::Probe* probe = nullptr);
 
 }  // namespace proa
