@@ -1,5 +1,8 @@
 #include "tests/sim/campaign.hpp"
 
+#include <map>
+#include <utility>
+
 #include "proa/testing/run.hpp"
 #include "tests/sim/oracle_requests.hpp"
 
@@ -41,10 +44,15 @@ class Campaign {
  private:
   testing::World with_fsm(testing::World world) {
     world.cluster.journal = options_.journal;
-    world.cluster.make_fsm = [this](std::size_t) {
-      return std::make_shared<AppendFsm>(oracle_, plan_.ballast_bytes);
+    world.cluster.make_fsm = [this](std::size_t server) {
+      return std::make_shared<AppendFsm>(oracle_, plan_.ballast_bytes, storage_of(server));
     };
     return world;
+  }
+  AppendFsm::Storage* storage_of(std::size_t server) {
+    if (plan_.calls_per_sync == 0) return nullptr;
+    const AppendFsm::Storage empty{.calls_per_sync = plan_.calls_per_sync};
+    return &storages_.try_emplace({server, cluster().disk_number(server)}, empty).first->second;
   }
 
   /// A cluster that needs each of its voters makes no progress most of the time if one of them is
@@ -97,6 +105,7 @@ class Campaign {
   Plan plan_;
   Oracle oracle_;
   OracleRequests requests_;
+  std::map<std::pair<std::size_t, std::uint64_t>, AppendFsm::Storage> storages_;  ///< by disk
   testing::Run run_;
   Restorer restorer_;
 };

@@ -14,6 +14,8 @@ struct Plan : testing::World {
   RestorerOptions restores = {};
   std::size_t command_bytes_max = 256;
   std::size_t ballast_bytes = 0;  ///< filler in each snapshot
+  /// Of state machines with a storage of their own (AppendFsm::Storage); 0: they have none.
+  std::uint64_t calls_per_sync = 0;
   Duration at_least = std::chrono::seconds{80};
   std::uint64_t writes_at_least = 500;  ///< if at_most allows it; a fiftieth is required
   Duration quiet_at_most =

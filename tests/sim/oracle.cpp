@@ -117,6 +117,23 @@ bool Oracle::is_by_user(const Appended& state) {
   return true;
 }
 
+AppendFsm::AppendFsm(Oracle& oracle, std::size_t ballast_bytes, Storage* storage)
+    : oracle_(oracle), ballast_bytes_(ballast_bytes), storage_(storage) {
+  if (storage == nullptr) return;
+  state_ = storage->state;
+  last_applied_ = storage->last_applied;
+}
+
+void AppendFsm::changed(LogIndex index) {
+  if (storage_ != nullptr && ++calls_ % storage_->calls_per_sync == 0) sync(index);
+}
+
+void AppendFsm::sync(LogIndex index) {
+  storage_->state = state_;
+  storage_->last_applied = last_applied_;
+  storage_->durable = index;
+}
+
 void AppendFsm::apply(std::span<const Committed> batch, Responses& responses) {
   for (std::size_t position = 0; position < batch.size(); ++position) {
     const Committed& entry = batch[position];
@@ -127,6 +144,7 @@ void AppendFsm::apply(std::span<const Committed> batch, Responses& responses) {
     oracle_.applied(attempt, entry.index, state_);
     if (responses.wanted(position)) responses.set(position, state_);
   }
+  changed(last_applied_);
 }
 
 struct AppendFsm::Stored {
@@ -181,6 +199,12 @@ Result<void> AppendFsm::restore(ByteSource& source) {
   state_ = {.count = stored.count, .chain = stored.chain};
   last_applied_ = {stored.last_applied};
   oracle_.restored(last_applied_, state_);
+  return {};
+}
+
+Result<void> AppendFsm::restore(ByteSource& source, LogIndex last) {
+  PROA_TRY(restore(source));
+  if (storage_ != nullptr) sync(last);
   return {};
 }
 

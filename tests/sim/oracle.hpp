@@ -65,12 +65,22 @@ class Oracle : public testing::CommandChecker {
 /// bytes, so that writing and sending them takes time.
 class AppendFsm final : public Fsm {
  public:
-  AppendFsm(Oracle& oracle, std::size_t ballast_bytes)
-      : oracle_(oracle), ballast_bytes_(ballast_bytes) {}
+  /// A storage of the state machine's own, which survives its process.
+  struct Storage {
+    std::uint64_t calls_per_sync = 1;  ///< of apply and configuration_committed
+    Appended state = {};
+    LogIndex last_applied = {};
+    LogIndex durable = {};
+  };
+  /// `storage` is nullptr, or outlives the state machine.
+  AppendFsm(Oracle& oracle, std::size_t ballast_bytes, Storage* storage = nullptr);
 
   void apply(std::span<const Committed> batch, Responses& responses) override;
   Result<std::unique_ptr<Snapshot>> snapshot() override;
   Result<void> restore(ByteSource& source) override;
+  Result<void> restore(ByteSource& source, LogIndex last) override;
+  void configuration_committed(LogIndex index, const Configuration&) override { changed(index); }
+  LogIndex durable_index() const override { return storage_ ? storage_->durable : LogIndex{}; }
 
   /// The content of a snapshot of this state.
   static std::vector<std::byte> snapshot_of(const Appended& state, std::size_t ballast_bytes);
@@ -82,8 +92,13 @@ class AppendFsm final : public Fsm {
   struct Stored;
   class Written;
 
+  void changed(LogIndex index);
+  void sync(LogIndex index);
+
   Oracle& oracle_;
   std::size_t ballast_bytes_;
+  Storage* storage_;
+  std::uint64_t calls_ = 0;
   Appended state_ = {};
   LogIndex last_applied_ = {};
 };

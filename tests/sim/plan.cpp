@@ -29,6 +29,21 @@ void draw_sizes(Choices& random, Plan& plan) {
   if (plan.ballast_bytes > 10'000) plan.cluster.config.snapshot_interval = rarely;
 }
 
+/// Three seeds of four keep the defaults.
+void draw_state_machine(Choices random, Plan& plan) {
+  random.begin("state machine");
+  const bool is_unusual = random.percent(25);
+  const auto calls_per_sync = one_of<4, std::uint64_t>(random, {0, 1, 1, 7});
+  const bool restores_committed_logs = random.percent(50);
+  const auto entries_max = one_of<3, std::size_t>(random, {1024, 8, 1});
+  const auto threshold_bytes = one_of<3, std::uint64_t>(random, {0, 0, 100'000});
+  if (!is_unusual) return;
+  plan.calls_per_sync = calls_per_sync;
+  plan.cluster.config.restore_committed_logs = restores_committed_logs;
+  plan.cluster.config.apply_entries_max = entries_max;
+  plan.cluster.config.snapshot_threshold_bytes = threshold_bytes;
+}
+
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed, testing::TapeDeck* deck) {
@@ -37,6 +52,7 @@ Plan draw_plan(std::uint64_t seed, testing::TapeDeck* deck) {
   static_cast<testing::World&>(plan) = testing::draw_world(random);
   plan.cluster.deck = deck;
   draw_sizes(random, plan);
+  draw_state_machine(random.apart("state machine"), plan);
   plan.cluster.config.command_bytes_max = kCommandBytesMax;
   return plan;
 }

@@ -37,10 +37,12 @@ void Tally::add(const SeedReport& report) {
   required("lane tasks not inline", report.cluster.lane_tasks);
   required("snapshots taken", report.checks.snapshots_taken);
   required("snapshots installed", report.checks.snapshots_installed);
-  required("snapshots restored at start", report.checks.snapshots_restored_at_start);
+  required("starts from a stored state",
+           report.checks.snapshots_restored_at_start + report.checks.starts_from_own_storage);
   required("compactions", report.checks.compactions);
   required("reads confirmed after a leader change", report.reads_after_leader_change);
   required("configuration changes", report.orders.changes);
+  shown("starts from an own storage", report.checks.starts_from_own_storage);
   shown("leadership transfers", report.orders.transfers);
   shown("orders refused", report.orders.refused);
   shown("states restored by a user", report.restores.restored);

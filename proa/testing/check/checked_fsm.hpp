@@ -12,7 +12,9 @@ namespace proa::testing {
 class CheckedFsm final : public Fsm {
  public:
   CheckedFsm(std::shared_ptr<Fsm> inner, std::shared_ptr<Invariants> invariants, std::size_t server)
-      : inner_(std::move(inner)), invariants_(std::move(invariants)), server_(server) {}
+      : inner_(std::move(inner)), invariants_(std::move(invariants)), server_(server) {
+    invariants_->starts_with(server_, inner_->durable_index());
+  }
 
   void apply(std::span<const Committed> batch, Responses& responses) override {
     for (const Committed& entry : batch)

@@ -26,6 +26,7 @@ struct CheckCounters {
   std::uint64_t snapshots_taken = 0;
   std::uint64_t snapshots_installed = 0;
   std::uint64_t snapshots_restored_at_start = 0;
+  std::uint64_t starts_from_own_storage = 0;  ///< of state machines with a durable_index
   std::uint64_t compactions = 0;
   std::uint64_t logs_restarted = 0;  ///< replaced by an installed snapshot
   std::uint64_t configurations_checked = 0;
@@ -110,6 +111,8 @@ class Invariants {
                    const Result<Reply>& reply);
 
   // The state machine and the node.
+  /// A new state machine has the entries up to `last` from a storage of its own.
+  void starts_with(std::size_t server, LogIndex last);
   void applies(std::size_t server, const Committed& entry);
   /// The state machine has got all entries up to `last`, including no-ops and configurations.
   void runs_up_to(std::size_t server, LogIndex last);

@@ -146,18 +146,26 @@ void Invariants::snapshot_opened(std::size_t server, const SnapshotMeta& meta) {
   shadows_[server].opened = meta.last;
 }
 
-// A state machine never goes back to an older state.
+void Invariants::starts_with(std::size_t server, LogIndex last) {
+  ServerShadow& at = shadows_[server];
+  at.applied = last;
+  at.stored = last;
+  if (last != LogIndex{}) ++counters_.starts_from_own_storage;
+}
+
+// A state machine never goes back behind what this process has applied.
 void Invariants::restores(std::size_t server) {
   ServerShadow& at = shadows_[server];
   const LogPosition last = at.opened;
   ++(at.runs ? counters_.snapshots_installed : counters_.snapshots_restored_at_start);
   count_restore(at);
   if (!covers_committed(at, last, "restores a snapshot up to")) return;
-  if (last.index < at.applied) {
+  if (last.index < at.applied && at.stored != at.applied) {
     violated("the state machine only goes on: " + at.id.value + " restores a snapshot up to " +
              to_string(last) + " after it has applied " + to_string(at.applied));
   }
   at.applied = last.index;
+  at.stored = {};
   at.run = last.index;
 }
 

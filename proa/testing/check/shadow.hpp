@@ -94,6 +94,7 @@ struct ServerShadow {
   LogIndex adopted = {};         ///< the snapshot in use; one that is being installed is newer
   LogIndex commit = {};
   LogIndex applied = {};
+  LogIndex stored = {};       ///< Fsm::durable_index when the process started
   LogIndex run = {};          ///< the last entry run, including no-ops and configurations
   Configuration latest = {};  ///< in force, committed or not
   Configuration committed = {};

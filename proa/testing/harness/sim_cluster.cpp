@@ -91,6 +91,7 @@ Choices SimCluster::choices_of(std::size_t server, const char* what) {
 void SimCluster::reset_machine(std::size_t server) {
   Machine& machine = *machines_[server];
   machine.disk = std::make_shared<SimDisk>(options_.disk, choices_of(server, ".disk"));
+  ++machine.disks;
   machine.limits = {};
   machine.disk->on_fault([this, server](DiskFault::Kind kind) {
     machines_[server]->limits.allow_one_more();
@@ -164,6 +165,8 @@ bool SimCluster::runs(std::size_t server, std::uint64_t incarnation) const {
 }
 
 SimDisk& SimCluster::disk(std::size_t server) { return *machines_[server]->disk; }
+
+std::uint64_t SimCluster::disk_number(std::size_t server) const { return machines_[server]->disks; }
 
 std::optional<std::size_t> SimCluster::leader() const {
   const auto leader = invariants_->newest_leader();

@@ -159,7 +159,8 @@ class SimCluster {
   std::uint64_t incarnation(std::size_t server) const;             ///< grows with each start
   bool runs(std::size_t server, std::uint64_t incarnation) const;  ///< the same process still runs
   SimDisk& disk(std::size_t server);
-  SimFileSystem* files(std::size_t server) const;  ///< nullptr: it is down, or has no disk
+  std::uint64_t disk_number(std::size_t server) const;  ///< grows with each empty disk
+  SimFileSystem* files(std::size_t server) const;       ///< nullptr: it is down, or has no disk
   SimRuntime* runtime(std::size_t server) const;
   std::optional<std::size_t> leader() const;  ///< the one with the highest term, if it is up
 

@@ -22,6 +22,7 @@ struct SimCluster::Machine {
   std::unique_ptr<Process> process = {};
   std::uint64_t incarnation = 0;
   std::uint64_t identities = 1;
+  std::uint64_t disks = 0;  ///< that it has had
   bool has_cut_links = false;
   bool write_was_torn = false;        ///< a power cut left part of a log write on the medium
   Crash crash_kind = Crash::process;  ///< of the planned crash
