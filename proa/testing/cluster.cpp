@@ -33,6 +33,7 @@ World world_of(const ClusterOptions& options, std::uint64_t seed, TapeDeck* deck
     world.faults.second_orders.is_careful = world.orders.is_careful;
   }
   world.cluster.config.shutdown_on_remove = false;  // a removed server must be able to return
+  world.cluster.config.no_snapshot_restore_on_start = false;  // make_fsm gives the initial state
   return world;
 }
 

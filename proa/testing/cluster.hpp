@@ -50,7 +50,7 @@ class Workload {
 
 struct ClusterOptions {
   Preset preset = Preset::everything;
-  std::size_t servers = 3;                         ///< in the first configuration
+  std::size_t servers = 3;                         ///< in the first configuration; at least 1
   Duration under_fire = std::chrono::seconds{20};  ///< simulated time of the fault phase
   std::uint64_t acknowledged_at_least = 100;       ///< writes; the fault phase lasts until then
   std::optional<Config> config = {};  ///< of every server; by default drawn from the seed

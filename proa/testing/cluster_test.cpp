@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <set>
 #include <utility>
@@ -72,6 +73,35 @@ TEST(Preset, DecidesWhatBreaks) {
   EXPECT_EQ(crashes(Preset::calm), of_the_restart);
   EXPECT_EQ(crashes(Preset::flaky_network), of_the_restart);
   EXPECT_GT(crashes(Preset::dying_disks), of_the_restart);
+}
+
+TEST(Cluster, MayHaveOneServer) {
+  for (const Preset preset : {Preset::flaky_network, Preset::everything}) {
+    const auto explored = explore<Asks<Numbers>>({.preset = preset, .servers = 1}, {.count = 10});
+    EXPECT_FALSE(explored.finding) << to_string(explored);
+  }
+}
+
+TEST(Explore, RefusesAClusterWithoutServers) {
+  EXPECT_EQ(to_string(explore<Asks<Numbers>>({.servers = 0})),
+            "ClusterOptions::servers is 0; a cluster needs at least 1");
+}
+
+TEST(Cluster, FindsNothingWithUnusualSettings) {
+  std::array<Config, 3> configs;
+  configs[0].restore_committed_logs = true;
+  configs[1].no_snapshot_restore_on_start = true;
+  configs[2].forward_to_leader = true;
+  configs[2].leader_wait = 10min;
+  for (Config& config : configs) {
+    config.heartbeat_timeout = config.election_timeout = 200ms;
+    config.leader_lease_timeout = 100ms;
+    config.snapshot_threshold = 20;
+    config.snapshot_interval = 1s;
+    const Exploration explored = explore<Asks<Numbers>>({.config = config}, {.count = 5});
+    EXPECT_FALSE(explored.finding) << to_string(explored);
+    EXPECT_GT(explored.facts.restores, 0U);
+  }
 }
 
 TEST(Cluster, IsTheSameTwiceWithOneSeed) {

@@ -129,12 +129,14 @@ class Explorer {
 }  // namespace
 
 std::string to_string(const Finding& finding) {
+  if (finding.replay.empty()) return finding.what;
   return "seed " + std::to_string(finding.seed) + " after " +
          proa::to_string(finding.at.since_start) + ": " + finding.what +
          "\n  replay: " + finding.replay;
 }
 
 std::string to_string(const Exploration& exploration) {
+  if (exploration.seeds == 0 && exploration.finding) return to_string(*exploration.finding);
   const ClusterFacts& facts = exploration.facts;
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(facts.simulated).count();
   std::string text =
@@ -154,6 +156,9 @@ std::string to_string(const Exploration& exploration) {
 
 Exploration explore(const ClusterOptions& options, Seeds seeds,
                     const std::function<std::unique_ptr<Workload>()>& make_workload) {
+  if (options.servers == 0) {
+    return {.finding = Finding{.what = "ClusterOptions::servers is 0; a cluster needs at least 1"}};
+  }
   const HookedAsserts hooked;
   return Explorer{options, make_workload}.run(seeds);
 }

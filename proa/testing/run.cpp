@@ -158,7 +158,9 @@ std::string Run::describe_open_calls() const {
 }
 
 Duration Run::settle_time() const {
-  return world_.cluster.config.election_timeout * kElectionTimeoutsToSettle +
+  const Config& config = world_.cluster.config;
+  const Duration forwarding = config.forward_to_leader ? config.leader_wait : Duration{};
+  return config.election_timeout * kElectionTimeoutsToSettle + forwarding +
          world_.cluster.request_limit + world_.load.patience + 10s;
 }
 

@@ -267,6 +267,7 @@ void Nemesis::split() {
 }
 
 void Nemesis::cut_one(bool both_ways) {
+  if (cluster_.size() < 2) return;
   const std::size_t a = any_server();
   const std::size_t b = (a + 1 + random_.below(cluster_.size() - 1)) % cluster_.size();
   const CutMode mode = draw_mode();

@@ -42,7 +42,7 @@ NetworkFaults::NetworkFaults(SimCluster& cluster, const NetworkFaultOptions& opt
       lasts_max_(options.lasts_max) {}
 
 void NetworkFaults::inject(std::size_t fault, bool enabled) {
-  if (!enabled) return;
+  if (!enabled || cluster_.size() < 2) return;
   const auto trouble = static_cast<NetworkTrouble>(fault);
   announce(kNoServer, name_of(trouble));
   ++counters_.made[fault];
