@@ -132,6 +132,17 @@ TEST(Random, RepeatsItsNumbersAndStaysInRange) {
   }
 }
 
+TEST(Time, SumsAndProductsStopAtTheLargestValue) {
+  EXPECT_EQ(Instant{1s} + 2s, Instant{3s});
+  EXPECT_EQ(Instant{1s} + Duration::max(), Instant::never());
+  EXPECT_EQ(Instant{-1s} + Duration::min(), Instant{Duration::min()});
+  EXPECT_EQ(multiplied(2s, 3), 6s);
+  EXPECT_EQ(multiplied(-2s, 3), -6s);
+  EXPECT_EQ(multiplied(2s, UINT64_MAX), Duration::max());
+  EXPECT_EQ(multiplied(Duration::min(), 2), Duration::min());
+  EXPECT_EQ(Random{7}.timeout(Duration::max()), Duration::max());
+}
+
 TEST(ByteOrder, PutsTheHighestOrTheLowestByteFirst) {
   EXPECT_EQ(to_hex(big_endian(std::uint32_t{0x01020304})), "01020304");
   EXPECT_EQ(to_hex(little_endian(std::uint32_t{0x01020304})), "04030201");

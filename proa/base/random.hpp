@@ -38,8 +38,8 @@ class Random {
   /// Uniform in [base, 2 * base), as hashicorp/raft's randomTimeout.
   Duration timeout(Duration base) {
     if (base.count() <= 0) return base;
-    return base +
-           Duration{static_cast<std::int64_t>(below(static_cast<std::uint64_t>(base.count())))};
+    const Duration more{static_cast<std::int64_t>(below(static_cast<std::uint64_t>(base.count())))};
+    return more < Duration::max() - base ? base + more : Duration::max();
   }
 
   /// True in `percent` of 100 cases.

@@ -7,15 +7,27 @@
 
 namespace proa {
 
-/// A span of time, in nanoseconds.
+/// A span of time, in nanoseconds. As a limit or a timeout, Duration::max() never passes.
 using Duration = std::chrono::nanoseconds;
+
+/// `span` times `factor`, but at most Duration::max().
+constexpr Duration multiplied(Duration span, std::uint64_t factor) {
+  Duration::rep product = 0;
+  if (!__builtin_mul_overflow(span.count(), factor, &product)) return Duration{product};
+  return span < Duration{} ? Duration::min() : Duration::max();
+}
 
 /// A time of the process's monotonic clock. Only differences are meaningful.
 struct Instant {
   Duration since_start = {};
 
   friend auto operator<=>(const Instant&, const Instant&) = default;
-  friend constexpr Instant operator+(Instant at, Duration by) { return {at.since_start + by}; }
+  /// At most never().
+  friend constexpr Instant operator+(Instant at, Duration by) {
+    Duration::rep sum = 0;
+    if (!__builtin_add_overflow(at.since_start.count(), by.count(), &sum)) return {Duration{sum}};
+    return {by < Duration{} ? Duration::min() : Duration::max()};
+  }
   friend constexpr Instant operator-(Instant at, Duration by) { return {at.since_start - by}; }
   friend constexpr Duration operator-(Instant a, Instant b) {
     return a.since_start - b.since_start;

@@ -55,7 +55,7 @@ class Consensus {
   }
   /// The disk has been busy with one write for so long that this server would not go on leading.
   bool disk_hangs(Instant now) const {
-    return running_write_.exceeds(options_.election_timeout * kStandDownTimeouts, now);
+    return running_write_.exceeds(multiplied(options_.election_timeout, kStandDownTimeouts), now);
   }
   /// The term of an entry in the log, or of the entry before the first one; absent if unknown.
   std::optional<Term> term_at(LogIndex index) const { return log_.term_at(index); }

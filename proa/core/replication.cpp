@@ -192,7 +192,8 @@ void Consensus::on(Instant now, const RequestFailed& failed) {
 
 void Consensus::begin_backoff(Instant now, Progress& peer) {
   const unsigned doublings = std::min(peer.failures, kBackoffDoublingsMax);
-  const Duration pause = random_.timeout(options_.heartbeat_timeout / 10) * (1U << doublings);
+  const Duration pause =
+      multiplied(random_.timeout(options_.heartbeat_timeout / 10), 1U << doublings);
   ++peer.failures;
   peer.backoff_until = now + std::min(pause, options_.heartbeat_timeout);
 }
@@ -264,7 +265,7 @@ void Consensus::append_rejected(Instant now, Progress& peer,
   const LogIndex before = step_back(peer, replied.what.prev.index, reply.last_log);
   peer.start_over(Progress::Mode::probe, next(before), next_generation());
   if (kept_another_entry && !has_entries_for(peer)) {
-    peer.backoff_until = now + options_.heartbeat_timeout * kHeartbeatTimeoutsOfPause;
+    peer.backoff_until = now + multiplied(options_.heartbeat_timeout, kHeartbeatTimeoutsOfPause);
     return;
   }
   const bool begins_again = replied.what.prev.index <= before && stepped_one_by_one;

@@ -10,7 +10,7 @@ namespace proa::core {
 
 /// How long a write may take: `limit`, and as long again for each kWriteBytesPerLimit.
 constexpr Duration write_limit(Duration limit, std::uint64_t bytes) {
-  return limit * static_cast<std::int64_t>(1 + bytes / kWriteBytesPerLimit);
+  return multiplied(limit, 1 + bytes / kWriteBytesPerLimit);
 }
 
 /// How long the disk has been busy with one write. Threads: one at a time.

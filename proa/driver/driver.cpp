@@ -421,7 +421,8 @@ SnapshotPoint Driver::snapshot_point() const {
   // Without the no-ops and barriers at the end, a state machine with all commands in its own
   // storage has the whole snapshot (Fsm::durable_index). But the log must not fill with them.
   const LogIndex changed = std::max(applier_.last_change(), now.snapshot.index);
-  if (applied <= changed + parts_.config.snapshot_threshold) applied = changed;
+  const IndexRange without_change{.first = next(changed), .last = applied};
+  if (without_change.size() <= parts_.config.snapshot_threshold) applied = changed;
   const std::optional<Term> term = core_.term_at(applied);
   PROA_ASSERT(term.has_value());  // the log reaches back to the newest snapshot
   return {.applied = {.term = *term, .index = applied},

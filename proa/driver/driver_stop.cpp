@@ -6,9 +6,9 @@
 namespace proa::driver {
 namespace {
 
-/// A leader that leaves has this many election timeouts to hand over, and as many again to apply
+/// A leader that leaves has three election timeouts to hand over, and as many again to apply
 /// what is committed. A transfer takes up to two. Then the tasks that run have as many to end.
-constexpr int kHandOverTimeouts = 3;
+Duration hand_over_limit(const Config& config) { return multiplied(config.election_timeout, 3); }
 
 }  // namespace
 
@@ -22,7 +22,7 @@ void Driver::stop_after(Error why) {
 /// The other servers then need not wait for an election timeout (thesis §3.10).
 void Driver::hand_over() {
   if (hand_over_) return;
-  leave_by_.arm(parts_.runtime->now() + parts_.config.election_timeout * kHandOverTimeouts);
+  leave_by_.arm(parts_.runtime->now() + hand_over_limit(parts_.config));
   hand_over_ = callers_.new_ids();
   step(core::TransferRequested{.id = *hand_over_});
 }
@@ -38,7 +38,7 @@ void Driver::on_hand_over_end(const core::Completion& completion) {
 void Driver::leave_when_applied() {
   if (leave_after_) return;
   leave_after_ = view_.commit_index;
-  leave_by_.arm(parts_.runtime->now() + parts_.config.election_timeout * kHandOverTimeouts);
+  leave_by_.arm(parts_.runtime->now() + hand_over_limit(parts_.config));
 }
 
 void Driver::leave_if_due() {
@@ -89,7 +89,7 @@ void Driver::shut_down(Promise<void> done) {
 /// hang, so callers of commands do not wait for ever. A query may refer to the variables of its
 /// caller, who therefore waits until it has run.
 void Driver::drain_lanes() {
-  leave_by_.arm(parts_.runtime->now() + parts_.config.election_timeout * kHandOverTimeouts);
+  leave_by_.arm(parts_.runtime->now() + hand_over_limit(parts_.config));
   for (LaneExecutor* lane :
        {lanes_.log.get(), lanes_.reader.get(), lanes_.fsm.get(), lanes_.snapshot.get()}) {
     ++lanes_to_drain_;

@@ -130,8 +130,8 @@ bool SnapshotTaker::is_too_heavy(const SnapshotPoint& point) const {
 
 void SnapshotTaker::check_log_size() {
   const SnapshotPoint point = current_point_();
-  const LogIndex due_at = point.newest.index + config_.snapshot_threshold;
-  if (due_at <= point.last_log || is_too_heavy(point)) become_due();
+  const IndexRange added{.first = next(point.newest.index), .last = point.last_log};
+  if (added.size() >= config_.snapshot_threshold || is_too_heavy(point)) become_due();
 }
 
 void SnapshotTaker::become_due() {

@@ -1,5 +1,6 @@
 #include "proa/runtime/detail/watchdog.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace proa::detail {
@@ -56,8 +57,10 @@ std::optional<Watchdog::Line> Watchdog::look_at(Watched& watched, const Activity
 }
 
 void Watchdog::run() {
+  // wait_for adds the time to its clock, and returns at once if the sum wraps around.
+  const Duration pause = std::min<Duration>(period_, std::chrono::years{100});
   std::unique_lock lock(mutex_);
-  while (!stop_.wait_for(lock, period_, [this] { return stopping_; })) {
+  while (!stop_.wait_for(lock, pause, [this] { return stopping_; })) {
     lock.unlock();
     check();
     lock.lock();

@@ -161,7 +161,7 @@ void NetChannel::watch_limit() {
 
 // The peer has to store the request before it answers, which takes longer for a large one.
 Duration NetChannel::limit() const {
-  return options_.limit * static_cast<std::int64_t>(1 + open_.front().bytes / kBytesPerLimit);
+  return multiplied(options_.limit, 1 + open_.front().bytes / kBytesPerLimit);
 }
 
 Instant NetChannel::deadline() const {

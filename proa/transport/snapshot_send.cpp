@@ -18,8 +18,8 @@ SnapshotSend::SnapshotSend(std::shared_ptr<NetContext> net, Target target,
       state_(std::move(state)),
       done_(std::move(done)),
       to_pull_(request.snapshot.size),
-      limit_(net_->options.snapshot_limit *
-             std::max<std::uint64_t>(1, request.snapshot.size / kBytesPerLimit)),
+      limit_(multiplied(net_->options.snapshot_limit,
+                        std::max<std::uint64_t>(1, request.snapshot.size / kBytesPerLimit))),
       received_(kReplyChunkBytes) {
   unsent_.push(wire::encode(request));
 }

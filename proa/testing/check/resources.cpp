@@ -42,15 +42,18 @@ std::optional<std::string> first_beyond(std::span<const Limited> all) {
          std::to_string(found->most);
 }
 
+/// No run reaches it, and sums of it do not wrap around.
+std::size_t reachable(std::size_t limit) { return std::min(limit, std::size_t{1} << 40); }
+
 /// The limit for calls of all kinds together.
 std::size_t calls_max(const Config& config) {
-  const driver::InboxLimits limits{.waiting_calls = config.inbox_requests_max};
+  const driver::InboxLimits limits{.waiting_calls = reachable(config.inbox_requests_max)};
   return 4 * limits.waiting_calls + limits.verify_calls + 2 * limits.change_calls +
          limits.transfer_calls + limits.snapshot_calls + limits.restore_calls;
 }
 
 /// One more round may be accepted while the inbox is just below its limit.
-std::size_t with_a_round(std::size_t limit) { return 2 * limit; }
+std::size_t with_a_round(std::size_t limit) { return 2 * reachable(limit); }
 
 /// Memory for entries, including their overhead.
 std::size_t entry_bytes_max(const Config& config) {

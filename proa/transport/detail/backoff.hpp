@@ -22,7 +22,7 @@ class Backoff {
   Duration failed() {
     Duration pause = failures_ == 0 ? Duration{} : first_;
     for (std::uint32_t doubled = 1; doubled < failures_ && pause < last_; ++doubled)
-      pause *= 2;
+      pause = multiplied(pause, 2);
     ++failures_;
     pause = std::min(pause, last_);
     return pause - Duration{static_cast<std::int64_t>(
