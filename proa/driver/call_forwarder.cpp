@@ -20,6 +20,20 @@ bool needs_leader(const Call& call) {
   return std::holds_alternative<ReadIndexCall>(call) || is_change(call);
 }
 
+/// A change that has reached the leader may have happened. A read has no effect.
+Outcome outcome_once_sent(const Call& call) {
+  return is_change(call) ? Outcome::unknown : Outcome::not_executed;
+}
+
+Error missing_entry_error(const Call& call, LogIndex index, Duration wait) {
+  const std::string why = "this server has not got entry " + to_string(index) + " within " +
+                          to_string(wait) + ", and knows no leader; it is cut off or was removed";
+  if (!is_change(call)) return refusal(Errc::not_leader, why);
+  return {.code = Errc::leadership_lost,
+          .outcome = Outcome::unknown,
+          .detail = "the change is committed, but " + why};
+}
+
 }  // namespace
 
 CallForwarder::CallForwarder(std::shared_ptr<Runtime> runtime, Duration leader_wait,
@@ -42,6 +56,7 @@ bool CallForwarder::take(Call& call) {
 void CallForwarder::send(const std::optional<Server>& leader) {
   if (leader != leader_) pause_until_ = {};
   leader_ = leader;
+  follow_commit_index();
   if (waiting_.empty()) return;
   const Instant now = runtime_->now();
   if (around_.core.leads()) return take_back();
@@ -129,9 +144,44 @@ void CallForwarder::on_answer(std::uint64_t id, Result<LogIndex> index) {
     std::ranges::sort(waiting_, {}, &Request::deadline);
     return;
   }
-  for (Request& request : requests) {
-    index ? complete(std::move(request.call), *index)
-          : refuse(std::move(request.call), forwarding_error(index.error(), leader_, leader_wait_));
+  if (index) {
+    open_calls_ += requests.size();
+    answered_.emplace(*index, std::move(requests));
+    return;
+  }
+  for (Request& request : requests)
+    refuse(std::move(request.call), forwarding_error(index.error(), leader_, leader_wait_));
+}
+
+/// Committed entries will be applied. Others need a leader that sends them.
+void CallForwarder::follow_commit_index() {
+  const bool has_leader = leader_ || around_.core.leads();
+  while (!answered_.empty()) {
+    const LogIndex index = answered_.begin()->first;
+    const bool is_committed = index <= around_.core.commit_index();
+    if (!is_committed && has_leader) return;
+    const Instant deadline = answered_.begin()->second.back().deadline;
+    if (!is_committed && runtime_->now() < deadline) return timer_.arm(deadline);
+    Requests requests = std::move(answered_.extract(answered_.begin()).mapped());
+    open_calls_ -= requests.size();
+    for (Request& request : requests) {
+      if (is_committed) {
+        complete(std::move(request.call), index);
+      } else {
+        Error why = missing_entry_error(request.call, index, leader_wait_);
+        refuse(std::move(request.call), std::move(why));
+      }
+    }
+  }
+}
+
+void CallForwarder::fail_answered(Error why) {
+  for (auto& [index, requests] : std::exchange(answered_, {})) {
+    open_calls_ -= requests.size();
+    for (Request& request : requests) {
+      why.outcome = outcome_once_sent(request.call);
+      refuse(std::move(request.call), why);
+    }
   }
 }
 
@@ -157,12 +207,16 @@ void CallForwarder::stop() {
   timer_.disarm();
   for (Request& request : std::exchange(waiting_, {}))
     refuse(std::move(request.call), shutdown_error(Outcome::not_executed));
-  for (auto& [id, requests] : std::exchange(asked_, {})) {
-    for (Request& request : requests) {
-      const Outcome outcome = is_change(request.call) ? Outcome::unknown : Outcome::not_executed;
-      refuse(std::move(request.call), shutdown_error(outcome));
+  const auto refuse_sent = [this](auto all) {
+    for (auto& [key, requests] : all) {
+      for (Request& request : requests) {
+        const Outcome outcome = outcome_once_sent(request.call);
+        refuse(std::move(request.call), shutdown_error(outcome));
+      }
     }
-  }
+  };
+  refuse_sent(std::exchange(asked_, {}));
+  refuse_sent(std::exchange(answered_, {}));
 }
 
 }  // namespace proa::driver

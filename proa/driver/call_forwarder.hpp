@@ -17,8 +17,9 @@ namespace proa::driver {
 
 /// Serves reads and changes of the configuration on a follower. For reads it asks the leader for a
 /// read index; they run here once that is applied (thesis §6.4). Reads that wait together share one
-/// index. A request that no leader has taken is repeated for Config::leader_wait. Threads: the
-/// loop.
+/// index. A request that no leader has taken is repeated for Config::leader_wait. After that time a
+/// server without a leader also stops waiting for the entries: it may have been removed. Threads:
+/// the loop.
 class CallForwarder {
  public:
   /// All of these must outlive the forwarder.
@@ -36,6 +37,8 @@ class CallForwarder {
   bool take(Call& call);
   /// Called at the end of a turn's input. `leader`: another server.
   void send(const std::optional<Server>& leader);
+  /// Fails the callers that wait for entries which are not known here as committed.
+  void fail_answered(Error why);
   void stop();
 
   std::size_t open() const { return waiting_.size() + open_calls_; }
@@ -53,6 +56,7 @@ class CallForwarder {
   void send_change(Request change);
   std::uint64_t keep(Requests requests);
   void on_answer(std::uint64_t id, Result<LogIndex> index);
+  void follow_commit_index();
   void complete(Call call, LogIndex index);
   void refuse(Call call, Error why);
 
@@ -60,10 +64,11 @@ class CallForwarder {
   const Duration leader_wait_;
   Surroundings around_;
   std::optional<Server> leader_ = {};
-  Requests waiting_;                         ///< oldest first
-  std::map<std::uint64_t, Requests> asked_;  ///< each shares one answer of the leader
-  std::size_t open_calls_ = 0;               ///< in asked_
-  std::size_t read_indexes_ = 0;             ///< unanswered
+  Requests waiting_;                            ///< oldest first
+  std::map<std::uint64_t, Requests> asked_;     ///< each shares one answer of the leader
+  std::multimap<LogIndex, Requests> answered_;  ///< until that index is known here as committed
+  std::size_t open_calls_ = 0;                  ///< in asked_ and answered_
+  std::size_t read_indexes_ = 0;                ///< unanswered
   std::uint64_t last_id_ = 0;
   Instant pause_until_ = {};
   Error last_refusal_ = refusal(Errc::not_leader, "no leader is known");

@@ -208,6 +208,9 @@ void CommandForwarder::follow_leader(const core::View& view) {
   if (!leader_) last_refusal_ = no_leader_error();
   pause_until_ = {};
   queue_.begin_attempt();
+  // The same server in a new term may be a new process, after a power cut that closed no
+  // connection.
+  around_.leader.follow(std::nullopt);
   around_.leader.follow(leader_);
 }
 

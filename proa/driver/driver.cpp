@@ -337,7 +337,10 @@ void Driver::fail_unapplied(Error why) {
   const LogIndex applied = applier_.applied();
   why.outcome = Outcome::unknown;
   callers_.fail_entries_from(next(applied), why);
-  if (forwarders_) forwarders_->commands.fail_placed(why);
+  if (forwarders_) {
+    forwarders_->commands.fail_placed(why);
+    forwarders_->calls.fail_answered(why);
+  }
   callers_.fail_applied_waits(why);
   why.outcome = Outcome::not_executed;
   callers_.refuse(queries_.take_after(applied), why);

@@ -22,22 +22,23 @@ std::optional<Error> Driver::refusal_for(const ServerId& follower) const {
   return proa::refusal(Errc::not_leader, follower.value + " is not a member of the cluster");
 }
 
-/// A command of an earlier term was delayed while this server lost and regained the leadership. It
-/// must not overtake later ones. Followers of earlier versions send no session.
+/// The order comes first: a copy of the command may have been taken, and then no other refusal
+/// would be true. Followers of earlier versions send no session.
 std::optional<Error> Driver::refusal_of(const FollowerSession& from,
                                         const ForwardedCommand& command) {
-  if (command.term != view_.term) {
-    return proa::refusal(Errc::not_leader,
-                         "the command was sent to the leader of term " + to_string(command.term));
+  if (!from.follower.value.empty() && !follower_order_.take(from, command.number)) {
+    return Error{.code = Errc::busy,
+                 .outcome = Outcome::unknown,
+                 .detail = "the command arrived twice, or after a later one"};
   }
-  if (from.follower.value.empty() || follower_order_.take(from, command.number)) {
-    return std::nullopt;
-  }
-  return busy_error("the command arrived after a later one");
+  if (auto why = refusal()) return why;
+  if (command.term == view_.term) return std::nullopt;
+  // It was delayed while this server lost and regained the leadership.
+  return proa::refusal(Errc::not_leader,
+                       "the command was sent to the leader of term " + to_string(command.term));
 }
 
 void Driver::apply_for(const FollowerSession& from, ForwardedCommand command, OnApplied done) {
-  if (auto why = refusal()) return done(fail(*std::move(why)));
   if (auto why = refusal_of(from, command)) return done(fail(*std::move(why)));
   Promise<Applied> promise{parts_.runtime};
   promise.future().then(std::move(done));
@@ -45,15 +46,14 @@ void Driver::apply_for(const FollowerSession& from, ForwardedCommand command, On
 }
 
 void Driver::propose_for(const FollowerSession& from, ForwardedCommand command, OnPlaced done) {
-  if (auto why = refusal_for(from.follower)) return done(fail(*std::move(why)));
   if (auto why = refusal_of(from, command)) return done(fail(*std::move(why)));
+  if (auto why = refusal_for(from.follower)) return done(fail(*std::move(why)));
   Promise<LogPosition> promise{parts_.runtime};
-  promise.future().then([weak = weak_from_this(), from, number = command.number,
+  promise.future().then([weak = weak_from_this(), follower = from.follower,
                          done = std::move(done)](Result<LogPosition> place) mutable {
-    if (const auto self = weak.lock()) {
-      place ? self->step(core::CommitAwaited{.by = from.follower, .index = place->index})
-            : self->follower_order_.give_back(from, number);
-    }
+    const auto self = weak.lock();
+    if (self != nullptr && place)
+      self->step(core::CommitAwaited{.by = follower, .index = place->index});
     done(std::move(place));
   });
   propose(std::move(command), std::move(promise));

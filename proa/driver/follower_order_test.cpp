@@ -18,16 +18,15 @@ TEST(FollowerOrder, RefusesACommandThatArrivesAfterALaterOne) {
   EXPECT_TRUE(order.take({.follower = {"b"}, .session = 9}, 1)) << "it has started again";
 }
 
-TEST(FollowerOrder, TakesACommandAgainThatTheCoreHasRefused) {
+TEST(FollowerOrder, ForgetsOnlyTheLongestSilentSession) {
   FollowerOrder order;
   EXPECT_TRUE(order.take(b, 1));
+  EXPECT_TRUE(order.take(c, 1));
   EXPECT_TRUE(order.take(b, 2));
-  EXPECT_TRUE(order.take(b, 3));
-  order.give_back(b, 2);
-  order.give_back(b, 3);
-  EXPECT_FALSE(order.take(b, 1));
-  EXPECT_TRUE(order.take(b, 2));
-  EXPECT_TRUE(order.take(b, 3));
+  for (std::uint64_t session = 1; session < FollowerOrder::kSessionsMax; ++session)
+    EXPECT_TRUE(order.take({.follower = {"d"}, .session = session}, 1));
+  EXPECT_FALSE(order.take(b, 2));
+  EXPECT_TRUE(order.take(c, 1));
 }
 
 }  // namespace

@@ -4,11 +4,7 @@
 #include <map>
 
 #include "proa/node/detail/cluster_fixture_test.hpp"
-#include "proa/node/detail/forwarded_calls.hpp"
 #include "proa/port/response_codec.hpp"
-#include "proa/testing/sim/sim_streams.hpp"
-#include "proa/transport/call_client.hpp"
-#include "proa/transport/call_codec.hpp"
 
 namespace proa {
 namespace {
@@ -188,6 +184,63 @@ TEST_P(Forwarding, AFollowerChangesTheConfiguration) {
   EXPECT_FALSE(is_member(status(at), server(3)));
 }
 
+TEST_P(Forwarding, AFollowerRemovesItself) {
+  found_forwarding();
+  const std::size_t leader = wait_for_leader();
+  const std::size_t at = follower(leader);
+  const Result<LogIndex> removed = await(raft(at).remove_server(server(at).id, {}));
+  ASSERT_TRUE(removed) << to_string(removed.error());
+  EXPECT_EQ(status(leader).committed_configuration.index, *removed);
+  EXPECT_FALSE(is_member(status(leader), server(at)));
+}
+
+// The follower is far behind, so the leader's answers come long before the entries that they name.
+TEST_P(Forwarding, CallsEndIfTheEntriesThatTheyNeedNeverArrive) {
+  found_forwarding({.servers = 4, .adjust = [](testing::SimClusterOptions& options) {
+                      options.config.append_entries_max = 1;
+                    }});
+  const std::size_t leader = wait_for_leader();
+  const std::size_t at = follower(leader);
+  cluster->crash(at, testing::Crash::process);
+  add_at_once(leader, 2000);
+  cluster->set_line({.bytes_per_second = 1'000'000});
+  cluster->start(at);
+  ASSERT_TRUE(run_until([&] { return status(at).leader.has_value(); }));
+  const auto index = watch(raft(at).read_index());
+  const auto read = watch(raft(at).read(ReadLevel::linearizable, [] { return 1; }));
+  const auto change = watch(raft(at).add_nonvoter(server(3), {}));
+  ASSERT_TRUE(run_until([&] { return is_member(status(leader), server(3)); }));
+  run_for(50ms);
+  cut_off(at);
+  ASSERT_TRUE(run_until([&] { return *index && *read && *change; }, 11s));
+  for (const Error& why : {(*index)->error(), (*read)->error()}) {
+    EXPECT_EQ(why.code, Errc::not_leader);
+    EXPECT_EQ(why.outcome, Outcome::not_executed);
+    EXPECT_THAT(why.detail, HasSubstr("has not got entry"));
+  }
+  EXPECT_EQ((*change)->error().code, Errc::leadership_lost);
+  EXPECT_EQ((*change)->error().outcome, Outcome::unknown);
+  EXPECT_THAT((*change)->error().detail, HasSubstr("the change is committed"));
+}
+
+// Nothing tells the follower that its connection is gone, and as a nonvoter it sees no election.
+TEST_P(Forwarding, AChangeEndsIfItsLeaderLosesPowerAndLeadsAgain) {
+  found_forwarding({.servers = 5, .adjust = [](testing::SimClusterOptions& options) {
+                      options.adjust_config = [](std::size_t server, Config& config) {
+                        if (server == 2) return;
+                        config.heartbeat_timeout = config.election_timeout = 1h;
+                      };
+                    }});
+  ASSERT_EQ(wait_for_leader(), 2U);
+  ASSERT_TRUE(await(raft(2).add_nonvoter(server(3), {})));
+  const auto change = watch(raft(3).add_nonvoter(server(4), {}));
+  ASSERT_TRUE(run_until([&] { return is_member(status(2), server(4)); }));
+  cluster->crash(2, testing::Crash::power);
+  cluster->start(2);
+  ASSERT_TRUE(run_until([&] { return change->has_value(); }, 30s));
+  EXPECT_EQ((*change)->error().outcome, Outcome::unknown);
+}
+
 TEST_P(Forwarding, WaitsForTheNextLeader) {
   found_forwarding();
   const std::size_t old_leader = wait_for_leader();
@@ -249,51 +302,6 @@ TEST_P(Forwarding, NamesALeaderThatTakesNoRequests) {
   ASSERT_TRUE(refused.error().leader);
   EXPECT_EQ(refused.error().leader->address, server(leader).address);
   EXPECT_THAT(refused.error().detail, HasSubstr("Send the request to it directly"));
-}
-
-TEST_P(Forwarding, RefusesMalformedRequestsAndThoseOfOtherServers) {
-  found_forwarding();
-  const std::size_t leader = wait_for_leader();
-  const auto tool = std::make_shared<testing::SimRuntime>(
-      cluster->scheduler(), testing::SimRuntimeOptions{.server = 9}, GetParam());
-  std::optional<CallClient> client{std::in_place, tool, cluster->streams().layer(tool, {"tool"}),
-                                   server(leader).address, CallOptions{}};
-  std::vector<Errc> errors;
-  const auto call = [&](std::uint8_t kind, const SharedBytes& body) {
-    client->call(kind, body, 5s, [&errors](const Result<SharedBytes>& answer) {
-      errors.push_back(answer ? Errc::io_error : answer.error().code);
-    });
-  };
-  const Status now = status(leader);
-  const SharedBytes command = CallWriter{}
-                                  .text("other")
-                                  .u64(1)
-                                  .u64(now.term.value)
-                                  .u64(1)
-                                  .u8(static_cast<std::uint8_t>(EntryKind::command))
-                                  .text("command")
-                                  .text("")
-                                  .take();
-  const SharedBytes change =
-      CallWriter{}.text("other").u8(9).server(server(0)).u64(0).take();  // no such change
-  Fn<void()> send_all = [&] {
-    for (std::size_t size = 0; size < command.size(); ++size)
-      call(kCallPropose, command.slice(0, size));
-    call(kCallReadIndex, command.slice(0, 3));
-    call(kCallChange, change);
-  };
-  tool->run_on_loop(send_all);
-  run_for(1s);
-  EXPECT_EQ(errors, std::vector<Errc>(command.size() + 2, Errc::protocol_error));
-  errors.clear();
-  Fn<void()> send_whole = [&] { call(kCallPropose, command); };
-  tool->run_on_loop(send_whole);
-  run_for(1s);
-  EXPECT_EQ(errors, std::vector<Errc>{Errc::not_leader}) << "the caller is no member";
-  EXPECT_EQ(status(leader).last_log.index, now.last_log.index);
-  Fn<void()> close = [&] { client.reset(); };
-  tool->run_on_loop(close);
-  tool->kill();
 }
 
 TEST_P(Forwarding, EveryServerKnowsTheTextThatTheLeaderPublishes) {

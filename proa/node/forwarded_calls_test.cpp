@@ -1,0 +1,115 @@
+// Goal: a leader takes only those forwarded calls that it may. Method: a program sends their bytes.
+
+#include "proa/node/detail/forwarded_calls.hpp"
+
+#include "proa/node/detail/cluster_fixture_test.hpp"
+#include "proa/testing/sim/sim_streams.hpp"
+#include "proa/transport/call_client.hpp"
+#include "proa/transport/call_codec.hpp"
+
+namespace proa {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A program beside the servers that calls one of them.
+class Tool {
+ public:
+  Tool(testing::SimCluster& cluster, std::size_t server, std::uint64_t seed)
+      : cluster_(cluster),
+        runtime_(std::make_shared<testing::SimRuntime>(
+            cluster.scheduler(), testing::SimRuntimeOptions{.server = 9}, seed)),
+        client_(std::in_place, runtime_, cluster.streams().layer(runtime_, {"tool"}),
+                cluster.server(server).address, CallOptions{}) {}
+  Tool(const Tool&) = delete;
+  Tool& operator=(const Tool&) = delete;
+  ~Tool() {
+    Fn<void()> close = [this] { client_.reset(); };
+    runtime_->run_on_loop(close);
+    runtime_->kill();
+  }
+
+  Result<SharedBytes> call(std::uint8_t kind, const SharedBytes& body) {
+    std::optional<Result<SharedBytes>> answer;
+    Fn<void()> send = [&] {
+      client_->call(kind, body, 5s, [&](Result<SharedBytes> got) { answer = std::move(got); });
+    };
+    runtime_->run_on_loop(send);
+    while (!answer && cluster_.step()) {
+    }
+    if (!answer) return fail(Errc::deadline, "the simulation has ended");
+    return *std::move(answer);
+  }
+  /// Empty: the call has succeeded.
+  std::optional<Errc> error_of(std::uint8_t kind, const SharedBytes& body) {
+    const Result<SharedBytes> answer = call(kind, body);
+    return answer ? std::nullopt : std::optional{answer.error().code};
+  }
+
+ private:
+  testing::SimCluster& cluster_;
+  std::shared_ptr<testing::SimRuntime> runtime_;
+  std::optional<CallClient> client_;
+};
+
+struct LeaderOfForwardedCalls : SimulatedServers {
+  void SetUp() override {
+    found({.adjust = [](testing::SimClusterOptions& options) {
+      options.wire = testing::Wire::bytes;
+      options.config.forward_to_leader = true;
+      options.config.command_bytes_max = 100;
+    }});
+  }
+};
+INSTANTIATE_TEST_SUITE_P(LanesInlineAndNot, LeaderOfForwardedCalls,
+                         ::testing::Range<std::uint64_t>(1, 4));
+
+TEST_P(LeaderOfForwardedCalls, RefusesMalformedRequestsAndThoseOfOtherServers) {
+  const std::size_t leader = wait_for_leader();
+  Tool tool{*cluster, leader, GetParam()};
+  const Status now = status(leader);
+  const SharedBytes command = CallWriter{}
+                                  .text("other")
+                                  .u64(1)
+                                  .u64(now.term.value)
+                                  .u64(1)
+                                  .u8(static_cast<std::uint8_t>(EntryKind::command))
+                                  .text("command")
+                                  .text("")
+                                  .take();
+  const SharedBytes change =
+      CallWriter{}.text("other").u8(9).server(server(0)).u64(0).take();  // no such change
+  for (std::size_t size = 0; size < command.size(); ++size)
+    EXPECT_EQ(tool.error_of(kCallPropose, command.slice(0, size)), Errc::protocol_error);
+  EXPECT_EQ(tool.error_of(kCallReadIndex, command.slice(0, 3)), Errc::protocol_error);
+  EXPECT_EQ(tool.error_of(kCallChange, change), Errc::protocol_error);
+  EXPECT_EQ(tool.error_of(kCallPropose, command), Errc::not_leader) << "the caller is no member";
+  EXPECT_EQ(status(leader).last_log.index, now.last_log.index);
+}
+
+// The bytes of an old connection arrive again.
+TEST_P(LeaderOfForwardedCalls, TakesNoCommandThatItHasTakenOrRefusedBefore) {
+  const std::size_t leader = wait_for_leader();
+  Tool tool{*cluster, leader, GetParam()};
+  const Term term = status(leader).term;
+  const auto send = [&](std::uint64_t session, std::uint64_t number, std::size_t bytes = 8) {
+    CallWriter command;
+    command.text(server(follower(leader)).id.value).u64(session).u64(term.value).u64(number);
+    command.u8(static_cast<std::uint8_t>(EntryKind::command)).text(std::string(bytes, 'x'));
+    const Result<SharedBytes> answer = tool.call(kCallPropose, command.text("").take());
+    if (answer) return std::string{"taken"};
+    return std::string{answer.error().outcome == Outcome::unknown ? "unknown" : "not executed"};
+  };
+  EXPECT_EQ(send(7, 1), "taken");
+  EXPECT_EQ(send(7, 2, 101), "not executed");
+  EXPECT_EQ(send(7, 2), "unknown");
+  EXPECT_EQ(send(7, 3), "taken");
+  EXPECT_EQ(send(8, 1), "taken") << "the follower has started again";
+  EXPECT_EQ(send(7, 3), "unknown");
+  ASSERT_TRUE(await(raft(leader).leadership_transfer()));
+  EXPECT_EQ(send(8, 1), "unknown");
+  EXPECT_EQ(send(8, 2), "not executed");
+}
+
+}  // namespace
+}  // namespace proa
