@@ -4,4 +4,4 @@ proa_executable(simulator_speed
   LAYER   11
   DEPS    testing
   SOURCES simulator_speed.cpp ${campaign}/campaign.cpp ${campaign}/oracle.cpp ${campaign}/plan.cpp
-          ${campaign}/restorer.cpp)
+          ${campaign}/reloader.cpp ${campaign}/restarter.cpp ${campaign}/restorer.cpp)

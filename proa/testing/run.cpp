@@ -48,7 +48,8 @@ Run::Run(World world, Requests& requests, const CommandChecker& commands, Option
 void Run::server_crashed(std::size_t server) {
   clients_.server_crashed(server);
   operator_.server_crashed(server);
-  if (extra_fault_ != nullptr) extra_fault_->server_crashed(server);
+  for (FaultInjector* fault : extra_faults_)
+    fault->server_crashed(server);
   nemesis_.server_crashed(server);
 }
 
@@ -57,7 +58,8 @@ void Run::start(bool with_faults) {
   clients_.start();
   if (with_faults) nemesis_.start();
   operator_.start();
-  if (extra_fault_ != nullptr) extra_fault_->start();
+  for (FaultInjector* fault : extra_faults_)
+    fault->start();
 }
 
 bool Run::is_cut_short() const {
@@ -106,7 +108,8 @@ bool Run::run_fault_phase(const FaultPhase& phase) {
 bool Run::heal_and_settle() {
   cluster_.tell(Happening::fault, kNoServer, "all faults end");
   operator_.stop();
-  if (extra_fault_ != nullptr) extra_fault_->stop();
+  for (FaultInjector* fault : extra_faults_)
+    fault->stop();
   nemesis_.stop();
   clients_.ask_in_order();
   if (!accepts_commands()) return false;
@@ -145,13 +148,16 @@ bool Run::settle() {
 }
 
 std::size_t Run::open_calls() const {
-  return clients_.open_attempts() + operator_.open_orders() + faults_.open_futures() +
-         (extra_fault_ == nullptr ? 0 : extra_fault_->open_futures());
+  std::size_t open = clients_.open_attempts() + operator_.open_orders() + faults_.open_futures();
+  for (const FaultInjector* fault : extra_faults_)
+    open += fault->open_futures();
+  return open;
 }
 
 std::string Run::describe_open_calls() const {
   std::string text = operator_.describe_open_orders() + faults_.describe_open_futures();
-  if (extra_fault_ != nullptr) text += extra_fault_->describe_open_futures();
+  for (const FaultInjector* fault : extra_faults_)
+    text += fault->describe_open_futures();
   const std::size_t requests = clients_.open_attempts();
   if (requests > 0) text += "\n  " + std::to_string(requests) + " requests of clients";
   return text;

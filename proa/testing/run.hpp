@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "proa/testing/check/command_checker.hpp"
 #include "proa/testing/world.hpp"
@@ -37,7 +38,7 @@ class Run {
   Run& operator=(const Run&) = delete;
 
   /// Another fault, which is started after the others and stopped with them.
-  void add(FaultInjector& fault) { extra_fault_ = &fault; }
+  void add(FaultInjector& fault) { extra_faults_.push_back(&fault); }
   Choices& extra_choices() { return *extra_choices_; }
 
   void start(bool with_faults = true);
@@ -81,7 +82,7 @@ class Run {
   Operator operator_;
   std::optional<Choices> extra_choices_;
   Clients clients_;
-  FaultInjector* extra_fault_ = nullptr;
+  std::vector<FaultInjector*> extra_faults_;
 };
 
 }  // namespace proa::testing

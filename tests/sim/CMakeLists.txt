@@ -1,8 +1,8 @@
 proa_executable(sim_campaign
   LAYER   11
   DEPS    testing
-  SOURCES campaign.cpp coverage_tally.cpp oracle.cpp plan.cpp replay.cpp restorer.cpp
-          sim_campaign.cpp tally.cpp)
+  SOURCES campaign.cpp coverage_tally.cpp oracle.cpp plan.cpp reloader.cpp replay.cpp restarter.cpp
+          restorer.cpp sim_campaign.cpp tally.cpp)
 
 proa_test(coverage_tally
   LAYER   11
@@ -21,7 +21,8 @@ proa_test(snapshot_sim
 proa_test(tape_sim
   LAYER   11
   DEPS    testing
-  SOURCES campaign.cpp oracle.cpp plan.cpp replay.cpp restorer.cpp tape_sim_test.cpp)
+  SOURCES campaign.cpp oracle.cpp plan.cpp reloader.cpp replay.cpp restarter.cpp restorer.cpp
+          tape_sim_test.cpp)
 target_compile_definitions(tape_sim_test PRIVATE PROA_TAPES="${CMAKE_CURRENT_SOURCE_DIR}/tapes")
 
 # Each seed runs twice and has to leave the same trace. Under a sanitizer a run takes ten times as

@@ -5,6 +5,8 @@
 
 #include "proa/testing/run.hpp"
 #include "tests/sim/oracle_requests.hpp"
+#include "tests/sim/reloader.hpp"
+#include "tests/sim/restarter.hpp"
 
 namespace proa::sim {
 namespace {
@@ -22,10 +24,17 @@ class Campaign {
               .extra_stream = "restorer",
               .stop_after = options.stop_after,
               .events_max = options.events_max}),
-        restorer_(cluster(), oracle_, run_.nemesis(), plan_.restores, run_.extra_choices()) {
+        restorer_(cluster(), oracle_, run_.nemesis(), plan_.restores, run_.extra_choices()),
+        reloader_(cluster(), plan_.cluster.config, apart("reloader")),
+        restarter_(
+            cluster(), run_.clients(), [this] { return restorer_.open_futures() == 0; },
+            apart("restarter")),
+        fsm_choices_(apart("state machines")) {
     run_.add(restorer_);
+    if (plan_.reloads) run_.add(reloader_);
+    if (plan_.restarts) run_.add(restarter_);
     cluster().on_restore([this](std::size_t server, LogIndex last) {
-      const bool may = restorer_.may_take_effect(server, last);
+      const bool may = restarter_.open_futures() == 0 && restorer_.may_take_effect(server, last);
       cluster().tell(testing::Happening::user, server, may ? "restores" : "must not restore");
       return may;
     });
@@ -34,6 +43,7 @@ class Campaign {
   SeedReport run() {
     run_.start();
     const bool good = run_.run_fault_phase(fault_phase());
+    plan_.fsm_trouble = FsmTrouble::none;
     const std::uint64_t crashes_under_fire = cluster().counters().crashes;
     if (good && run_.heal_and_settle()) oracle_.check_nothing_is_lost(oracle_.last_applied());
     SeedReport seen = report();
@@ -45,9 +55,25 @@ class Campaign {
   testing::World with_fsm(testing::World world) {
     world.cluster.journal = options_.journal;
     world.cluster.make_fsm = [this](std::size_t server) {
-      return std::make_shared<AppendFsm>(oracle_, plan_.ballast_bytes, storage_of(server));
+      auto fsm = std::make_shared<AppendFsm>(oracle_, plan_.ballast_bytes, storage_of(server));
+      fsm->fail_if([this, server](AppendFsm::Step step) { return fails(server, step); });
+      return fsm;
     };
     return world;
+  }
+  testing::Choices apart(const char* name) { return cluster().scheduler().random().apart(name); }
+  /// A server survives a failed restore only while it runs and has a snapshot of its own.
+  bool fails(std::size_t server, AppendFsm::Step step) {
+    const bool restores = step == AppendFsm::Step::restore;
+    if (plan_.fsm_trouble != (restores ? FsmTrouble::restores : FsmTrouble::snapshots))
+      return false;
+    const testing::ServerShadow& shadow = cluster().invariants().shadow(server);
+    if (!shadow.runs || (restores && shadow.adopted == LogIndex{})) return false;
+    fsm_choices_.begin("failure");
+    if (!fsm_choices_.percent(20)) return false;
+    cluster().tell(testing::Happening::fault, server, "the state machine fails");
+    ++fsm_failures_;
+    return true;
   }
   AppendFsm::Storage* storage_of(std::size_t server) {
     if (plan_.calls_per_sync == 0) return nullptr;
@@ -90,6 +116,9 @@ class Campaign {
             .reads_after_leader_change = run_.clients().reads_after_leader_change(),
             .orders = run_.orders().counters(),
             .restores = restorer_.counters(),
+            .reloads = reloader_.reloads(),
+            .restarts = restarter_.restarts(),
+            .fsm_failures = fsm_failures_,
             .cluster = cluster().counters(),
             .checks = cluster().invariants().counters(),
             .network = cluster().network_counters(),
@@ -108,6 +137,10 @@ class Campaign {
   std::map<std::pair<std::size_t, std::uint64_t>, AppendFsm::Storage> storages_;  ///< by disk
   testing::Run run_;
   Restorer restorer_;
+  Reloader reloader_;
+  Restarter restarter_;
+  testing::Choices fsm_choices_;
+  std::uint64_t fsm_failures_ = 0;
 };
 
 }  // namespace

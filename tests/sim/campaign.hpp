@@ -9,6 +9,9 @@
 
 namespace proa::sim {
 
+/// What the state machines sometimes fail at.
+enum class FsmTrouble : std::uint8_t { none, snapshots, restores };
+
 /// Everything that a seed decides before the first event.
 struct Plan : testing::World {
   RestorerOptions restores = {};
@@ -16,6 +19,9 @@ struct Plan : testing::World {
   std::size_t ballast_bytes = 0;  ///< filler in each snapshot
   /// Of state machines with a storage of their own (AppendFsm::Storage); 0: they have none.
   std::uint64_t calls_per_sync = 0;
+  FsmTrouble fsm_trouble = FsmTrouble::none;
+  bool reloads = false;   ///< a Reloader works
+  bool restarts = false;  ///< a Restarter works
   Duration at_least = std::chrono::seconds{80};
   std::uint64_t writes_at_least = 500;  ///< if at_most allows it; a fiftieth is required
   Duration quiet_at_most =
@@ -51,6 +57,9 @@ struct SeedReport {
   std::uint64_t reads_after_leader_change = 0;
   testing::OperatorCounters orders = {};
   RestorerCounters restores = {};
+  std::uint64_t reloads = 0;
+  std::uint64_t restarts = 0;  ///< after a shutdown
+  std::uint64_t fsm_failures = 0;
   testing::ClusterCounters cluster = {};
   testing::CheckCounters checks = {};
   testing::NetworkCounters network = {};

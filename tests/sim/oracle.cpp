@@ -156,11 +156,12 @@ struct AppendFsm::Stored {
 /// Writes the state, then the filler.
 class AppendFsm::Written final : public Fsm::Snapshot {
  public:
-  Written(const Stored& stored, std::size_t ballast_bytes)
-      : stored_(stored), ballast_bytes_(ballast_bytes) {}
+  Written(const Stored& stored, std::size_t ballast_bytes, bool fails)
+      : stored_(stored), ballast_bytes_(ballast_bytes), fails_(fails) {}
 
   Result<void> write_to(SnapshotSink& sink) override {
     PROA_TRY(sink.write(std::as_bytes(std::span{&stored_, 1})));
+    if (fails_) return fail(Errc::io_error, "the state machine cannot write its state");
     const std::vector<std::byte> ballast(std::min(ballast_bytes_, kPieceBytes), kBallast);
     for (std::size_t left = ballast_bytes_; left > 0;) {
       const std::size_t piece = std::min(left, ballast.size());
@@ -173,6 +174,7 @@ class AppendFsm::Written final : public Fsm::Snapshot {
  private:
   Stored stored_;
   std::size_t ballast_bytes_;
+  bool fails_;
 };
 
 std::vector<std::byte> AppendFsm::snapshot_of(const Appended& state, std::size_t ballast_bytes) {
@@ -183,9 +185,10 @@ std::vector<std::byte> AppendFsm::snapshot_of(const Appended& state, std::size_t
 }
 
 Result<std::unique_ptr<Fsm::Snapshot>> AppendFsm::snapshot() {
+  if (fails_(Step::snapshot)) return fail(Errc::io_error, "the state machine has no snapshot now");
   const Stored stored{
       .count = state_.count, .chain = state_.chain, .last_applied = last_applied_.value};
-  return std::make_unique<Written>(stored, ballast_bytes_);
+  return std::make_unique<Written>(stored, ballast_bytes_, fails_(Step::write));
 }
 
 Result<void> AppendFsm::restore(ByteSource& source) {
@@ -196,6 +199,13 @@ Result<void> AppendFsm::restore(ByteSource& source) {
                             static_cast<std::ptrdiff_t>(ballast_bytes_);
   if (!is_whole) return fail(Errc::corrupt, "the snapshot is incomplete");
   std::memcpy(&stored, bytes.data(), sizeof stored);
+  // Only the state of a user has no last entry.
+  if (!std::exchange(has_failed_to_restore_, false) && stored.last_applied != 0 &&
+      fails_(Step::restore)) {
+    has_failed_to_restore_ = true;
+    state_ = {};
+    return fail(Errc::corrupt, "the state machine refuses the snapshot");
+  }
   state_ = {.count = stored.count, .chain = stored.chain};
   last_applied_ = {stored.last_applied};
   oracle_.restored(last_applied_, state_);

@@ -75,6 +75,10 @@ class AppendFsm final : public Fsm {
   /// `storage` is nullptr, or outlives the state machine.
   AppendFsm(Oracle& oracle, std::size_t ballast_bytes, Storage* storage = nullptr);
 
+  /// `restore`: of a leader's snapshot. It leaves a wrong state, and the next restore succeeds.
+  enum class Step : std::uint8_t { snapshot, write, restore };
+  void fail_if(std::function<bool(Step)> fails) { fails_ = std::move(fails); }
+
   void apply(std::span<const Committed> batch, Responses& responses) override;
   Result<std::unique_ptr<Snapshot>> snapshot() override;
   Result<void> restore(ByteSource& source) override;
@@ -98,6 +102,8 @@ class AppendFsm final : public Fsm {
   Oracle& oracle_;
   std::size_t ballast_bytes_;
   Storage* storage_;
+  std::function<bool(Step)> fails_ = [](Step) { return false; };
+  bool has_failed_to_restore_ = false;
   std::uint64_t calls_ = 0;
   Appended state_ = {};
   LogIndex last_applied_ = {};

@@ -44,6 +44,16 @@ void draw_state_machine(Choices random, Plan& plan) {
   plan.cluster.config.snapshot_threshold_bytes = threshold_bytes;
 }
 
+void draw_use(Choices random, Plan& plan) {
+  random.begin("use");
+  plan.reloads = random.percent(15);
+  plan.restarts = random.percent(20);
+  plan.fsm_trouble =
+      static_cast<FsmTrouble>(random.weighted(std::array<std::uint64_t, 3>{12, 1, 1}));
+  const bool forwards = random.percent(30);
+  plan.cluster.config.forward_to_leader = forwards && plan.cluster.wire == testing::Wire::bytes;
+}
+
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed, testing::TapeDeck* deck) {
@@ -53,6 +63,7 @@ Plan draw_plan(std::uint64_t seed, testing::TapeDeck* deck) {
   plan.cluster.deck = deck;
   draw_sizes(random, plan);
   draw_state_machine(random.apart("state machine"), plan);
+  draw_use(random.apart("use"), plan);
   plan.cluster.config.command_bytes_max = kCommandBytesMax;
   return plan;
 }

@@ -44,6 +44,9 @@ void Tally::add(const SeedReport& report) {
   required("configuration changes", report.orders.changes);
   shown("starts from an own storage", report.checks.starts_from_own_storage);
   shown("leadership transfers", report.orders.transfers);
+  shown("settings reloaded", report.reloads);
+  shown("restarts after a shutdown", report.restarts);
+  shown("failures of state machines", report.fsm_failures);
   shown("orders refused", report.orders.refused);
   shown("states restored by a user", report.restores.restored);
   shown("restores refused", report.restores.refused);

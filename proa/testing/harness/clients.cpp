@@ -72,6 +72,14 @@ bool Clients::is_open(AttemptId attempt) const {
   return found != open_.end() && cluster_.runs(found->second.server, found->second.incarnation);
 }
 
+std::set<std::uint64_t> Clients::open_attempts_at(std::size_t server) const {
+  std::set<std::uint64_t> ids;
+  for (const auto& [id, open] : open_) {
+    if (open.server == server) ids.insert(id);
+  }
+  return ids;
+}
+
 void Clients::write(std::size_t client) {
   Raft* raft = believed_leader(client);
   if (raft == nullptr) return;

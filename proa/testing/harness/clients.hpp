@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "proa/testing/check/command_checker.hpp"
@@ -54,6 +55,7 @@ class Clients {
   void flood(std::size_t server, std::size_t writes);
   /// Requests to running servers that are not answered yet.
   std::size_t open_attempts() const { return open_.size(); }
+  std::set<std::uint64_t> open_attempts_at(std::size_t server) const;  ///< their ids
   std::uint64_t in_flight_at_crashes() const { return in_flight_at_crashes_; }
   std::uint64_t writes_refused_as_busy() const { return writes_refused_as_busy_; }
   std::uint64_t reads() const { return reads_; }
