@@ -104,6 +104,15 @@ TEST(Cluster, FindsNothingWithUnusualSettings) {
   }
 }
 
+TEST(Cluster, SettlesWithTheLargestLeaderWait) {
+  Config config;
+  config.forward_to_leader = true;
+  config.leader_wait = Duration::max();
+  const auto explored =
+      explore<Asks<Numbers>>({.preset = Preset::flaky_network, .config = config}, {.count = 2});
+  EXPECT_FALSE(explored.finding) << to_string(explored);
+}
+
 TEST(Cluster, IsTheSameTwiceWithOneSeed) {
   const auto events = [](std::uint64_t seed) {
     Asks<Numbers> workload;

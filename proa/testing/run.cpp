@@ -1,5 +1,6 @@
 #include "proa/testing/run.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "proa/testing/harness/fault_phase.hpp"
@@ -165,7 +166,8 @@ std::string Run::describe_open_calls() const {
 
 Duration Run::settle_time() const {
   const Config& config = world_.cluster.config;
-  const Duration forwarding = config.forward_to_leader ? config.leader_wait : Duration{};
+  const Duration wait = std::min<Duration>(config.leader_wait, 1h);  // it may be Duration::max()
+  const Duration forwarding = config.forward_to_leader ? wait : Duration{};
   return config.election_timeout * kElectionTimeoutsToSettle + forwarding +
          world_.cluster.request_limit + world_.load.patience + 10s;
 }
