@@ -92,7 +92,7 @@ TEST_P(LeaderOfForwardedCalls, TakesNoCommandThatItHasTakenOrRefusedBefore) {
   const std::size_t leader = wait_for_leader();
   Tool tool{*cluster, leader, GetParam()};
   const Term term = status(leader).term;
-  const auto send = [&](std::uint64_t session, std::uint64_t number, std::size_t bytes = 8) {
+  const auto send = [&](std::uint64_t session, std::uint64_t number, std::size_t bytes = 1) {
     CallWriter command;
     command.text(server(follower(leader)).id.value).u64(session).u64(term.value).u64(number);
     command.u8(static_cast<std::uint8_t>(EntryKind::command)).text(std::string(bytes, 'x'));
