@@ -28,17 +28,20 @@ Result<void> check_parts(const RaftParts& parts) {
 
 /// The snapshot that the state machine starts from.
 Result<std::optional<SnapshotMeta>> snapshot_of(const RaftParts& parts) {
-  if (!parts.config.no_snapshot_restore_on_start) {
-    const Runtime& runtime = *parts.transport->runtime();
-    const Instant begun = runtime.now();
-    PROA_TRY(std::optional<SnapshotMeta> restored,
-             restore_newest(*parts.fsm, *parts.snapshots, *parts.config.logger));
-    if (restored) driver::report_restore(*parts.config.metrics, runtime.now() - begun);
-    return restored;
+  if (parts.config.no_snapshot_restore_on_start) {
+    PROA_TRY(std::vector<SnapshotMeta> stored, parts.snapshots->list());
+    if (stored.empty()) return std::optional<SnapshotMeta>{};
+    // A server may stop after it has stored a leader's snapshot and before it has restored it.
+    const LogIndex durable = parts.fsm->durable_index();
+    const bool lacks_entries = durable != LogIndex{} && durable < stored.front().last.index;
+    if (!lacks_entries) return std::optional{std::move(stored.front())};
   }
-  PROA_TRY(std::vector<SnapshotMeta> stored, parts.snapshots->list());
-  if (stored.empty()) return std::optional<SnapshotMeta>{};
-  return std::optional{std::move(stored.front())};
+  const Runtime& runtime = *parts.transport->runtime();
+  const Instant begun = runtime.now();
+  PROA_TRY(std::optional<SnapshotMeta> restored,
+           restore_newest(*parts.fsm, *parts.snapshots, *parts.config.logger));
+  if (restored) driver::report_restore(*parts.config.metrics, runtime.now() - begun);
+  return restored;
 }
 
 /// Reads the state from disk and restores the newest snapshot into the state machine.

@@ -6,6 +6,7 @@
 #include "proa/node/bootstrap.hpp"
 #include "proa/node/raft.hpp"
 #include "proa/node/recover.hpp"
+#include "proa/port/read_all.hpp"
 #include "proa/store/memory_log_store.hpp"
 #include "proa/store/memory_snapshot_store.hpp"
 #include "proa/store/memory_stable_store.hpp"
@@ -21,6 +22,7 @@ using namespace std::chrono_literals;
 struct Database {
   std::int64_t total = 0;
   LogIndex index = {};
+  int restores = 0;
 };
 
 struct DatabaseFsm final : Fsm {
@@ -42,8 +44,15 @@ struct DatabaseFsm final : Fsm {
   Result<std::unique_ptr<Snapshot>> snapshot() override {
     return std::make_unique<Copy>(database.total);
   }
-  Result<void> restore(ByteSource&) override {
-    return fail(Errc::corrupt, "the state is there already");
+  Result<void> restore(ByteSource&) override { return fail(Errc::corrupt, "no index"); }
+  /// Refuses a negative total, after it has stored it.
+  Result<void> restore(ByteSource& source, LogIndex last) override {
+    ++database.restores;
+    PROA_TRY(const auto bytes, read_all(source, sizeof database.total));
+    database.total = as_int64(bytes).value_or(-1);
+    if (database.total < 0) return fail(Errc::corrupt, "a negative total");
+    database.index = last;
+    return {};
   }
   LogIndex durable_index() const override { return database.index; }
   Database& database;
@@ -70,6 +79,13 @@ struct OwnStorage : ::testing::Test {
                                                        DirectTransportOptions{.address = {"a"}}));
     EXPECT_TRUE(raft) << to_string(raft.error());
     return raft ? *std::move(raft) : nullptr;
+  }
+  /// As a leader's snapshot that the state machine has not got yet.
+  void store_snapshot(LogIndex last, std::int64_t total) {
+    const auto sink = *snapshots->create(
+        {.last = {{9}, last}, .configuration = {.configuration = alone, .index = {1}}});
+    ASSERT_TRUE(sink->write(bytes_of(total)));
+    ASSERT_TRUE(sink->close());
   }
   template <class T>
   Result<T> await(Future<T> future) {
@@ -105,6 +121,28 @@ TEST_F(OwnStorage, IsNotRestoredFromASnapshotWithoutLaterCommands) {
     EXPECT_EQ(taken->last.index, database.index);
     EXPECT_EQ(database.total, run) << "no command was applied twice";
   }
+  EXPECT_EQ(database.restores, 0);
+}
+
+TEST_F(OwnStorage, GetsALaterSnapshotEvenIfTheStartShouldRestoreNone) {
+  config.no_snapshot_restore_on_start = true;
+  run_and_add(3);
+  store_snapshot({50}, 40);
+  run_and_add(1);
+  EXPECT_EQ(database.total, 41);
+  run_and_add(1);
+  EXPECT_EQ(database.restores, 1);
+}
+
+TEST_F(OwnStorage, GetsAnOlderSnapshotAfterARestoreThatHasFailedHalfway) {
+  run_and_add(3);
+  std::unique_ptr<Raft> raft = start();
+  ASSERT_TRUE(await(raft->wait_applied(database.index)));
+  ASSERT_TRUE(await(raft->snapshot()));
+  raft.reset();
+  store_snapshot({50}, -1);
+  run_and_add(1);
+  EXPECT_EQ(database.total, 4);
 }
 
 // The log begins with a configuration, whose index the state machine stores when it gets it.

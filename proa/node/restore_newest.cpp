@@ -41,12 +41,14 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
   PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
   if (stored.empty()) return std::optional<SnapshotMeta>{};
   std::string failures;
+  bool was_touched = false;  // a restore that has failed may have left half a state
   for (const SnapshotMeta& meta : stored) {
     Result<OpenSnapshot> snapshot = snapshots.open(meta.id);
     Result<void> restored;
     if (!snapshot) {
       restored = fail(snapshot.error());
-    } else if (fsm.durable_index() < meta.last.index) {
+    } else if (was_touched || fsm.durable_index() < meta.last.index) {
+      was_touched = true;
       restored = restore_logged(fsm, *snapshot, logger);
     }
     if (restored) return std::optional{std::move(snapshot->meta)};
