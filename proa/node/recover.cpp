@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proa/driver/hard_state.hpp"
+#include "proa/model/replaced_log.hpp"
 #include "proa/node/detail/find_cluster.hpp"
 #include "proa/node/detail/fsm_guard.hpp"
 #include "proa/node/detail/restore_newest.hpp"
@@ -15,6 +16,7 @@ namespace {
 LogPosition last_of(const LogSummary& log, const std::optional<SnapshotMeta>& snapshot) {
   const LogPosition in_snapshot = snapshot ? snapshot->last : LogPosition{};
   if (log.log.entries.empty() || log.log.entries.last <= in_snapshot.index) return in_snapshot;
+  if (is_replaced(log.log, in_snapshot)) return in_snapshot;
   return {.term = log.log.term_starts.back().term, .index = log.log.entries.last};
 }
 
@@ -68,7 +70,9 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
                   .cluster = cluster}));
   PROA_TRY(driver::renew_cluster(stores.stable, configuration, cluster));
   PROA_TRY(HardState hard_state, driver::load_hard_state(stores.stable));
-  if (std::exchange(hard_state.catch_up_to, {}) != LogIndex{}) {
+  if (hard_state.catch_up_to != LogIndex{} || hard_state.repair_floor) {
+    hard_state.catch_up_to = {};  // no leader will send the entries that this server waits for
+    hard_state.repair_floor.reset();
     PROA_TRY(driver::save(stores.stable, hard_state));
   }
   return stores.logs.write({.restart_after = last});

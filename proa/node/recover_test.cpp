@@ -54,6 +54,23 @@ TEST_F(Recovery, PutsSnapshotAndLogIntoANewSnapshotWithTheNewConfiguration) {
   EXPECT_EQ(driver::load_hard_state(stable)->term, Term{7}) << "terms and votes are kept";
 }
 
+// A crash came after a leader's snapshot was durable and before the log began again after it.
+TEST_F(Recovery, IgnoresALogThatTheSnapshotHasReplaced) {
+  ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1, 1, 1, 1})}));
+  store({{2}, {3}}, "s");
+  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  EXPECT_EQ(fsm.text, "s");
+  EXPECT_EQ(logs.open()->log.entries.first, LogIndex{4});
+}
+
+// A server that waits for entries which it has lost begins no election.
+TEST_F(Recovery, EndsTheWaitForLostEntries) {
+  ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1})}));
+  ASSERT_TRUE(driver::save(stable, HardState{.term = {7}, .repair_floor = {{{6}, {9}}}}));
+  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  EXPECT_EQ(driver::load_hard_state(stable)->repair_floor, std::nullopt);
+}
+
 TEST_F(Recovery, CanBeRepeated) {
   ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1})}));
   ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));

@@ -1,5 +1,6 @@
 #include "proa/node/stored_configuration.hpp"
 
+#include "proa/model/replaced_log.hpp"
 #include "proa/wire/configuration_codec.hpp"
 
 namespace proa {
@@ -10,8 +11,8 @@ Result<ConfigurationAt> stored_configuration(Stores stores) {
   PROA_TRY(const std::vector<SnapshotMeta> snapshots, stores.snapshots.list());
   const std::vector<ConfigurationAt>& in_log = log.log.configurations;
   if (snapshots.empty()) return in_log.empty() ? ConfigurationAt{} : in_log.back();
-  // A snapshot may have replaced the log, and the old entries are still there after a crash.
   const SnapshotMeta& newest = snapshots.front();
+  if (is_replaced(log.log, newest.last)) return newest.configuration;
   const bool is_later = !in_log.empty() && newest.last.index < in_log.back().index;
   return is_later ? in_log.back() : newest.configuration;
 }

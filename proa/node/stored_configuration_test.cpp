@@ -50,6 +50,19 @@ TEST_F(Configurations, AreReadFromASnapshotAfterTheLogIsGone) {
   EXPECT_EQ(stored_configuration(nodes["a"].stores())->configuration, voters("a"));
 }
 
+// A crash came after a leader's snapshot was durable and before the log began again after it.
+TEST_F(Configurations, AreNotReadFromALogThatASnapshotHasReplaced) {
+  found("a");
+  write("x");
+  const auto added = await(nodes["a"].raft->add_nonvoter({.id = {"b"}, .address = {"b"}}, {}));
+  ASSERT_TRUE(added) << to_string(added.error());
+  stop("a");
+  const ConfigurationAt expected{.configuration = voters("ac"), .index = {2}};
+  const SnapshotMeta received{.last = {{9}, previous(*added)}, .configuration = expected};
+  ASSERT_TRUE((*nodes["a"].snapshots->create(received))->close());
+  EXPECT_EQ(*stored_configuration(nodes["a"].stores()), expected);
+}
+
 TEST_F(Configurations, HaveTheBytesOfTheirEntries) {
   const SharedBytes bytes = encode_configuration(voters("ab"));
   EXPECT_EQ(*decode_configuration(bytes), voters("ab"));

@@ -46,8 +46,8 @@ std::string content_of(const std::shared_ptr<SimDisk>& disk) {
   return found;
 }
 
-EntryView one_entry() {
-  const NewEntry entry{.index = LogIndex{1}, .term = Term{1}, .data = bytes_of("x")};
+EntryView one_entry(LogIndex index = {1}) {
+  const NewEntry entry{.index = index, .term = Term{1}, .data = bytes_of("x")};
   return EntryView{wire::encode_block(std::span{&entry, 1})};
 }
 
@@ -105,6 +105,24 @@ TEST(Storage, IsInspectedWithoutAChange) {
   EXPECT_EQ(stored->last, (LogPosition{.term = {1}, .index = {1}}));
   EXPECT_EQ(content_of(disk) + bytes_of_segment(), before);
   EXPECT_NE(before.find("torn"), std::string::npos);
+}
+
+// A crash came after a leader's snapshot was durable and before the log began again after it.
+TEST(Storage, IsInspectedWithoutALogThatASnapshotHasReplaced) {
+  const auto disk = new_disk();
+  const LogPosition received{.term = {2}, .index = {1}};
+  {
+    auto storage = open_on(disk);
+    ASSERT_TRUE(storage);
+    ASSERT_TRUE(storage->logs->open());
+    ASSERT_TRUE(storage->snapshots->open());
+    ASSERT_TRUE(storage->logs->write({.entries = one_entry()}));
+    ASSERT_TRUE(storage->logs->write({.entries = one_entry({2})}));
+    ASSERT_TRUE(storage->snapshots->create({.last = received}).value()->close());
+  }
+  const auto stored = inspect_storage(std::make_shared<SimFileSystem>(disk), kDirectory);
+  ASSERT_TRUE(stored) << to_string(stored.error());
+  EXPECT_EQ(stored->last, received);
 }
 
 TEST(Storage, StaysLockedWhileAnyStoreExists) {
