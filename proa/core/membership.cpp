@@ -147,7 +147,8 @@ void Consensus::give_vote_if_due(Instant now, Leader& leader, const Progress& pe
   const auto call = std::ranges::find(leader.new_voters, peer.server.id,
                                       [](const ChangeRequested& each) { return each.server.id; });
   if (call == leader.new_voters.end()) return;
-  leader.waiting_changes.push_back(std::move(*call));
+  // Before the changes that were asked for later: one of them may remove this server.
+  leader.waiting_changes.push_front(std::move(*call));
   leader.new_voters.erase(call);
   begin_waiting_changes(now);
 }

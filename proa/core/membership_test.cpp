@@ -134,6 +134,21 @@ TEST(Membership, ANewVoterCountsOnceItHasCaughtUp) {
   EXPECT_EQ(std::get<OwnEntries>(second.appended[0]).first_proposal, ProposalId{7});
 }
 
+// The removal waits for the entry that adds the nonvoter, which catches up meanwhile.
+TEST(Membership, ANewVoterDoesNotComeBackAfterItsRemoval) {
+  Consensus server = leader();
+  server.step(late(), change(ChangeKind::add_voter, d, "d:1"));
+  server.step(late(), change(ChangeKind::remove_server, d));
+  for (int round = 0; round < 5; ++round) {
+    std::vector<SendEntries> sends = take_and_persist(server, late()).entries_now;
+    std::ranges::sort(sends, std::greater{}, &SendEntries::to);  // d answers first
+    for (const SendEntries& send : sends)
+      server.step(late(), acknowledged(send.to, carry_out(server, send, late())));
+  }
+  EXPECT_EQ(server.view().committed_configuration, server.view().latest_configuration);
+  EXPECT_FALSE(server.view().latest_configuration.configuration.is_member(d));
+}
+
 // The algorithm of thesis §4.1 lets a new leader change the configuration at once, which is unsafe.
 // Its correction requires a committed entry of the leader's own term.
 TEST(Membership, NoChangeBeginsBeforeACommitOfTheTerm) {
@@ -334,7 +349,7 @@ TEST(Membership, AChangeDoesNotBeginWhileASnapshotIsRestored) {
   server.step(late(), RestoreRequested{.id = {9}, .snapshot_last = {100}});
   server.step(late(), change(ChangeKind::add_nonvoter, d, "d:1"));
   EXPECT_TRUE(server.take_effects().appended.empty());
-  server.step(late(), RestoreStored{.id = {9}, .error = Error{.code = Errc::io_error}});
+  server.step(late(), RestoreEnded{.id = {9}, .error = Error{.code = Errc::io_error}});
   EXPECT_EQ(server.take_effects().appended.size(), 1U);
 }
 
