@@ -215,7 +215,7 @@ void Consensus::fail_pending_calls(Leader& leader) {
                    .detail = change.server.id.value + " had not caught up yet, so it has no vote; "
                                                       "repeat the call on the new leader"});
   }
-  if (leader.restoring) fail_proposal(leader.restoring->id, 1, lost);
+  if (leader.restoring) abandon_restore(*leader.restoring, lost);
   end_transfer(leader, std::nullopt);
 }
 

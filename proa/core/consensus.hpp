@@ -256,7 +256,11 @@ class Consensus {
   // user_restore.cpp: a user's snapshot replaces the state of the cluster
   void on(Instant now, const RestoreRequested& requested);
   void on(Instant now, const RestoreStored& stored);
+  void on(Instant now, const RestoreEnded& ended);
   Result<void> may_restore(const Leader& leader, const RestoreRequested& requested) const;
+  bool restores(ProposalId id);
+  void continue_after_restored(LogPosition last);
+  void abandon_restore(const Restoring& restoring, Error why);
   Error restore_in_progress() const;
 
   // invariants.cpp

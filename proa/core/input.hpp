@@ -195,8 +195,14 @@ struct RestoreRequested {
   LogIndex snapshot_last = {};
 };
 
-/// The result of Effects::restore: the snapshot is durable, or an error.
+/// The snapshot of Effects::restore is durable. The state machine may still refuse it.
 struct RestoreStored {
+  ProposalId id = {};
+};
+
+/// The result of Effects::restore. After an error the snapshot is not stored, and the state machine
+/// has the state that it had.
+struct RestoreEnded {
   ProposalId id = {};
   std::optional<Error> error = {};
 };
@@ -216,6 +222,6 @@ using Input = std::variant<
     Received<TimeoutNowRequest>, Received<InstallSnapshotRequest>, Replied<RequestVoteReply>,
     Replied<RequestPreVoteReply>, Replied<AppendEntriesReply>, Replied<TimeoutNowReply>,
     Replied<InstallSnapshotReply>, SnapshotTaken, SnapshotInstalled, RestoreRequested,
-    RestoreStored, BootstrapRequested, CommitAwaited>;
+    RestoreStored, RestoreEnded, BootstrapRequested, CommitAwaited>;
 
 }  // namespace proa::core

@@ -101,6 +101,7 @@ void Consensus::send_entries(Leader& leader) {
       peer.start_over(Progress::Mode::snapshot, peer.next_index, next_generation());
     }
     if (peer.mode == Progress::Mode::snapshot) {
+      if (leader.restoring) continue;  // the state machine may refuse the newest one
       peer.is_in_flight = true;
       peer.catches_up_from = snapshot_.index;
       effects_.snapshots_now.push_back({.to = peer.server.id,
@@ -208,6 +209,7 @@ void Consensus::on(Instant now, const Replied<AppendEntriesReply>& replied) {
   if (peer == nullptr) return;
 
   peer->cluster = reply.header.cluster;
+  peer->last_log = reply.last_log;
   if (replied.what.kind == SentKind::heartbeat) peer->applied_index = reply.applied;
   note_contact(now, *peer, replied.what);
   if (replied.what.kind == SentKind::append && replied.what.generation == peer->generation) {

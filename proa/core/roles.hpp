@@ -40,10 +40,11 @@ struct Transfer {
   bool timeout_now_sent = false;
 };
 
-/// A user's snapshot that is being stored. The leader appends nothing meanwhile.
+/// A user's snapshot that is being stored and restored. The leader appends nothing meanwhile.
 struct Restoring {
   ProposalId id = {};
   LogPosition last = {};  ///< the position that the snapshot gets in the log
+  bool is_stored = false;
 };
 
 /// For how long another server has done better than the leader, whose state machine makes no

@@ -6,6 +6,12 @@
 #include "proa/core/limits.hpp"
 
 namespace proa::core {
+namespace {
+
+/// Whether a snapshot may end after this index.
+bool is_in_range(LogIndex index) { return index < previous(kIndexMax); }
+
+}  // namespace
 
 /// Replaces the state of the whole cluster by a user's snapshot, as hashicorp/raft's
 /// restoreUserSnapshot. The snapshot gets an index that no log has, so that every follower needs
@@ -17,7 +23,11 @@ void Consensus::on(Instant, const RestoreRequested& requested) {
   if (const Result<void> may = may_restore(*leader, requested); !may) {
     return fail_proposal(requested.id, 1, may.error());
   }
-  const LogIndex index = next(std::max(last_index(), requested.snapshot_last));
+  LogIndex last = std::max(last_index(), requested.snapshot_last);
+  for (const Progress& peer : leader->peers) {  // one may have the snapshot of an earlier attempt
+    if (is_in_range(peer.last_log)) last = std::max(last, peer.last_log);
+  }
+  const LogIndex index = next(last);
   leader->restoring = Restoring{.id = requested.id, .last = {.term = leader->term, .index = index}};
   effects_.restore = RestoreOrder{.id = requested.id,
                                   .last = leader->restoring->last,
@@ -27,7 +37,7 @@ void Consensus::on(Instant, const RestoreRequested& requested) {
 Result<void> Consensus::may_restore(const Leader& leader, const RestoreRequested& requested) const {
   if (leader.transfer) return fail(transfer_in_progress());
   if (leader.restoring) return fail(restore_in_progress());
-  if (kIndexMax <= next(requested.snapshot_last)) {
+  if (!is_in_range(requested.snapshot_last)) {
     return refused(
         Errc::invalid_config,
         "the snapshot's index " + to_string(requested.snapshot_last) + " is out of range");
@@ -38,24 +48,47 @@ Result<void> Consensus::may_restore(const Leader& leader, const RestoreRequested
                                  " and an entry of this leader's term are committed");
 }
 
-/// The log continues after the stored snapshot. Like every snapshot it counts as committed.
-void Consensus::on(Instant now, const RestoreStored& stored) {
-  Leader* leader = leading();
-  const bool is_current =
-      leader != nullptr && leader->restoring && leader->restoring->id == stored.id;
-  if (!is_current) return;  // leadership was lost; become_follower has failed the call
-  const Restoring done = *std::exchange(leader->restoring, std::nullopt);
-  if (stored.error) {
-    fail_proposal(done.id, 1, *stored.error);
+/// False also if leadership was lost; become_follower has then failed the call.
+bool Consensus::restores(ProposalId id) {
+  const Leader* leader = leading();
+  return leader != nullptr && leader->restoring && leader->restoring->id == id;
+}
+
+void Consensus::on(Instant, const RestoreStored& stored) {
+  if (restores(stored.id)) leading()->restoring->is_stored = true;
+}
+
+void Consensus::on(Instant now, const RestoreEnded& ended) {
+  if (!restores(ended.id)) return;
+  const Restoring done = *std::exchange(leading()->restoring, std::nullopt);
+  if (ended.error) {
+    fail_proposal(done.id, 1, *ended.error);
     return begin_waiting_changes(now);
   }
-  PROA_ASSERT(last_index() < done.last.index);
-  PROA_ASSERT(done.last.term == term());
-  snapshot_ = done.last;
-  sent_to_fsm_ = done.last.index;
-  restart_log({.last = done.last, .configuration = configurations_.latest()});
-  commit_index_ = done.last.index;
+  continue_after_restored(done.last);
   append_own({.kind = EntryKind::noop, .first_proposal = done.id});
+}
+
+/// Leadership is lost. The next start would continue from a stored snapshot and drop the log, with
+/// the entries of the new leader that this server has acknowledged by then. So it does that now.
+void Consensus::abandon_restore(const Restoring& restoring, Error why) {
+  if (restoring.is_stored) {
+    continue_after_restored(restoring.last);
+    why.outcome = Outcome::unknown;
+    why.detail =
+        "this server stopped being the leader after it had stored the snapshot; repeat "
+        "the restore on the new leader";
+  }
+  fail_proposal(restoring.id, 1, why);
+}
+
+/// Like every snapshot the restored one counts as committed.
+void Consensus::continue_after_restored(LogPosition last) {
+  PROA_ASSERT(last_index() < last.index);
+  snapshot_ = last;
+  sent_to_fsm_ = last.index;
+  restart_log({.last = last, .configuration = configurations_.latest()});
+  commit_index_ = last.index;
 }
 
 Error Consensus::restore_in_progress() const {

@@ -31,7 +31,7 @@ TEST(UserRestore, RestartsTheLogAndWaitsForANoOp) {
   Consensus server = settled_leader();
   server.step(late(), RestoreRequested{.id = {7}, .snapshot_last = {100}});
   server.take_effects();
-  server.step(late(), RestoreStored{.id = {7}});
+  server.step(late(), RestoreEnded{.id = {7}});
   const Effects effects = server.take_effects();
   ASSERT_EQ(effects.appended.size(), 2U);
   EXPECT_EQ(effects.appended[0], (Appended{LogRestarted{.after = {{2}, {101}}}}));
@@ -61,7 +61,7 @@ TEST(UserRestore, ThatCannotBeStoredChangesNothing) {
   const View before = server.view();
   server.step(late(), RestoreRequested{.id = {7}, .snapshot_last = {100}});
   server.take_effects();
-  server.step(late(), RestoreStored{.id = {7}, .error = Error{.code = Errc::io_error}});
+  server.step(late(), RestoreEnded{.id = {7}, .error = Error{.code = Errc::io_error}});
   const Effects effects = server.take_effects();
   EXPECT_EQ(effects.complete.at(0).error->code, Errc::io_error);
   EXPECT_EQ(server.view().last_log, before.last_log);
@@ -75,8 +75,33 @@ TEST(UserRestore, FailsWhenLeadershipIsLost) {
   server.take_effects();
   server.step(late(), received(heartbeat(c, {5}), 2));
   EXPECT_EQ(server.take_effects().complete.at(0).error->code, Errc::leadership_lost);
-  server.step(late(), RestoreStored{.id = {7}});
+  server.step(late(), RestoreEnded{.id = {7}});
   EXPECT_EQ(server.view().snapshot, LogPosition{});
+}
+
+// A later start would drop the entries that it takes from the new leader.
+TEST(UserRestore, ThatIsStoredReplacesTheLogOfALeaderThatIsDeposed) {
+  Consensus server = settled_leader();
+  server.step(late(), RestoreRequested{.id = {7}, .snapshot_last = {100}});
+  server.step(late(), RestoreStored{.id = {7}});
+  EXPECT_TRUE(server.take_effects().appended.empty()) << "the state machine may refuse it";
+  server.step(late(), received(heartbeat(c, {5}), 2));
+  const Effects effects = server.take_effects();
+  EXPECT_EQ(effects.complete.at(0).error->outcome, Outcome::unknown);
+  ASSERT_TRUE(effects.write);
+  EXPECT_EQ(effects.write->restart_after, (LogPosition{{2}, {101}}));
+  EXPECT_EQ(server.view().snapshot, (LogPosition{{2}, {101}}));
+}
+
+TEST(UserRestore, LetsNoSnapshotBeSentUntilItHasEnded) {
+  Consensus server = settled_leader();
+  server.step(late(), Proposed{.first = {6}});
+  const SendEntries sent = server.take_effects().entries_now.at(0);
+  server.step(late(), RestoreRequested{.id = {7}, .snapshot_last = {100}});
+  server.step(late(), EntriesUnavailable{.to = sent.to, .generation = sent.generation});
+  EXPECT_TRUE(server.take_effects().snapshots_now.empty());
+  server.step(late(), RestoreEnded{.id = {7}, .error = Error{.code = Errc::corrupt}});
+  EXPECT_EQ(server.take_effects().snapshots_now.size(), 1U);
 }
 
 // The snapshot may be stored only after the server was deposed and elected again.
@@ -91,14 +116,14 @@ TEST(UserRestore, IsIgnoredInALaterLeadership) {
   server.step(again, replied(b, RequestVoteReply{.term = {4}, .granted = true},
                              {.term = {4}, .kind = SentKind::vote}));
   ASSERT_EQ(server.view().role, Role::leader);
-  server.step(again, RestoreStored{.id = {7}});
+  server.step(again, RestoreEnded{.id = {7}});
   EXPECT_EQ(server.view().snapshot, LogPosition{});
 
   const SendEntries sent = take_and_persist(server, again).entries_now.at(0);
   server.step(again, acknowledged(sent.to, carry_out(server, sent, again)));
   server.step(again, RestoreRequested{.id = {8}, .snapshot_last = {200}});
   ASSERT_TRUE(server.take_effects().restore);
-  server.step(again, RestoreStored{.id = {7}});
+  server.step(again, RestoreEnded{.id = {7}});
   EXPECT_EQ(server.view().snapshot, LogPosition{}) << "of the one that is waited for now";
 }
 

@@ -116,6 +116,13 @@ Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std
   return restored;
 }
 
+Result<bool> remove_refused(SnapshotStore& snapshots, const std::string& id, bool needs_one) {
+  PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
+  if (needs_one && stored.size() < 2) return false;
+  PROA_TRY(snapshots.remove(id));
+  return true;
+}
+
 void report_restore(MetricsSink& metrics, Duration took) {
   metrics.add_time(metric::kFsmRestore, took);
   metrics.set_gauge(metric::kFsmLastRestore,

@@ -21,6 +21,12 @@ Result<void> restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progr
 Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std::string& id,
                              LogIndex applied, OnProgress on_progress = {});
 
+/// Removes a stored snapshot that the state machine has refused. False: it stays, because the
+/// server `needs_one` and has no other. Blocking.
+Result<bool> remove_refused(SnapshotStore& snapshots, const std::string& id, bool needs_one);
+inline constexpr const char* kOnlySnapshotAdvice =
+    "; it has replaced this server's only snapshot. Keep two snapshots or more";
+
 void report_restore(MetricsSink& metrics, Duration took);
 
 }  // namespace proa::driver

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
+#include "proa/driver/fsm_restore.hpp"
 #include "proa/driver/log.hpp"
 
 namespace proa::driver {
@@ -81,11 +82,8 @@ void SnapshotInstaller::discard(const std::string& id, Error why) {
   const bool needs_snapshot = around_.applier.applied() > LogIndex{};
   around_.snapshot_lane.post(lane_task(
       parts_.runtime,
-      [snapshots = parts_.snapshots, id, needs_snapshot]() -> Result<bool> {
-        PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots->list());
-        if (needs_snapshot && stored.size() < 2) return false;
-        PROA_TRY(snapshots->remove(id));
-        return true;
+      [snapshots = parts_.snapshots, id, needs_snapshot] {
+        return remove_refused(*snapshots, id, needs_snapshot);
       },
       lifetime_.guard([this, why = std::move(why)](const Result<bool>& removed) {
         on_discarded(why, removed);
@@ -94,7 +92,7 @@ void SnapshotInstaller::discard(const std::string& id, Error why) {
 
 void SnapshotInstaller::on_discarded(Error why, const Result<bool>& removed) {
   if (removed && !*removed) {
-    why.detail += "; it has replaced this server's only snapshot. Keep two snapshots or more";
+    why.detail += kOnlySnapshotAdvice;
     return around_.turn.stop_after(std::move(why));
   }
   log(*parts_.logger, LogLevel::error,

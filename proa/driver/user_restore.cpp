@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "proa/driver/fsm_restore.hpp"
 #include "proa/driver/log.hpp"
 
 namespace proa::driver {
@@ -30,7 +31,7 @@ void UserRestore::copy(const core::RestoreOrder& order) {
 /// The snapshot also replaces the log, so a call of Fsm::apply that reads the log must end first.
 void UserRestore::on_copied(const core::RestoreOrder& order, const Result<void>& copied) {
   if (!copied) {
-    return around_.turn.step(core::RestoreStored{.id = order.id, .error = copied.error()});
+    return around_.turn.step(core::RestoreEnded{.id = order.id, .error = copied.error()});
   }
   around_.applier.between_calls(
       {.on_lane = [](LogIndex) {},
@@ -38,32 +39,59 @@ void UserRestore::on_copied(const core::RestoreOrder& order, const Result<void>&
 }
 
 /// Syncs the snapshot on the loop: this server must not lose leadership between the moment when the
-/// snapshot is durable and the moment when the core continues from it.
+/// snapshot is durable and the moment when the core knows that.
 void UserRestore::install(const core::RestoreOrder& order) {
-  const core::View now = around_.core.view();
-  const bool leads = now.role == core::Role::leader && now.term == order.last.term;
-  if (!leads) return;  // on_failed() follows or has been called
+  if (!still_leads(order)) return;  // on_failed() follows or has been called
   Result<std::string> stored = running_->copier->close();
   if (!stored && stored.error().outcome != Outcome::not_executed) {
     // The snapshot may be on disk. A later start would find it, but the log would not fit it.
     return around_.turn.stop_after(std::move(stored).error());
   }
   if (!stored) {
-    return around_.turn.step(core::RestoreStored{.id = order.id, .error = stored.error()});
+    return around_.turn.step(core::RestoreEnded{.id = order.id, .error = stored.error()});
   }
-  log(*parts_.logger, LogLevel::warn,
-      "the state of the cluster is replaced by a restored snapshot, now " + *stored);
-  around_.callers.fail_entries_from(
-      {},
-      refusal(Errc::aborted_by_restore,
-              "a restored snapshot has replaced the state that the command would have changed"));
-  const LogIndex last = order.last.index;
-  around_.applier.restore(parts_.snapshots, *stored, last,
-                          lifetime_.guard([this, last](Result<void> restored) {
-                            if (restored) return around_.callers.applied_up_to(last);
-                            around_.turn.stop_after(std::move(restored).error());
-                          }));
   around_.turn.step(core::RestoreStored{.id = order.id});
+  around_.applier.restore(parts_.snapshots, *stored, order.last.index,
+                          lifetime_.guard([this, order, id = *stored](Result<void> restored) {
+                            if (restored) return on_restored(order, id);
+                            on_refused(order, id, std::move(restored).error());
+                          }));
+}
+
+/// A change of the members has its effect, and so may a command for a later leader.
+void UserRestore::on_restored(const core::RestoreOrder& order, const std::string& id) {
+  log(*parts_.logger, LogLevel::warn,
+      "the state of the cluster is replaced by a restored snapshot, now " + id);
+  Error aborted{
+      .code = Errc::aborted_by_restore,
+      .outcome = Outcome::unknown,
+      .detail = "a restored snapshot has replaced the state that the command would have changed"};
+  around_.callers.fail_entries_up_to(order.configuration.index, aborted);
+  if (still_leads(order)) aborted.outcome = Outcome::not_executed;
+  around_.callers.fail_entries_up_to(order.last.index, aborted);
+  around_.callers.applied_up_to(order.last.index);
+  around_.turn.step(core::RestoreEnded{.id = order.id});
+}
+
+/// Removes the snapshot on the loop, for the reason of install. A server that leads no more has
+/// dropped its log for the snapshot, so it cannot go on.
+void UserRestore::on_refused(const core::RestoreOrder& order, const std::string& id, Error why) {
+  why.detail = "the state machine cannot restore the snapshot: " + why.detail;
+  if (why.outcome != Outcome::not_executed || !still_leads(order)) {
+    return around_.turn.stop_after(std::move(why));
+  }
+  const bool needs_one = around_.core.view().snapshot.index != LogIndex{};
+  const Result<bool> removed = remove_refused(*parts_.snapshots, id, needs_one);
+  if (removed && *removed) {
+    return around_.turn.step(core::RestoreEnded{.id = order.id, .error = std::move(why)});
+  }
+  why.detail += removed ? kOnlySnapshotAdvice : "; it stays stored: " + removed.error().detail;
+  around_.turn.stop_after(std::move(why));
+}
+
+bool UserRestore::still_leads(const core::RestoreOrder& order) const {
+  const core::View now = around_.core.view();
+  return now.role == core::Role::leader && now.term == order.last.term;
 }
 
 void UserRestore::on_appended(core::ProposalId id) {

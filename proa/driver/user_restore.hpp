@@ -19,8 +19,9 @@ struct UserRestoreParts {
 };
 
 /// Makes a state from outside the state of the cluster (Raft::restore), on the leader: copies it
-/// into a snapshot, makes that durable, and restores the state machine from it. Followers get it as
-/// a leader's snapshot. One at a time. Threads: the loop.
+/// into a snapshot, makes that durable, and restores the state machine from it. Only then the log
+/// is dropped, and followers get the state as a leader's snapshot. One at a time. Threads: the
+/// loop.
 class UserRestore {
  public:
   /// All of these must outlive this.
@@ -53,6 +54,9 @@ class UserRestore {
   };
   void on_copied(const core::RestoreOrder& order, const Result<void>& copied);
   void install(const core::RestoreOrder& order);
+  void on_restored(const core::RestoreOrder& order, const std::string& id);
+  void on_refused(const core::RestoreOrder& order, const std::string& id, Error why);
+  bool still_leads(const core::RestoreOrder& order) const;
 
   UserRestoreParts parts_;
   Surroundings around_;

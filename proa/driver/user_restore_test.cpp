@@ -49,7 +49,15 @@ struct UserRestoreOfALeader : PartsOfADriver {
     id = turn.take<core::RestoreRequested>().id;
   }
   core::RestoreOrder order() const {
-    return {.id = id, .last = {core.view().term, {51}}, .configuration = {}};
+    return {.id = id, .last = {core.view().term, {51}}, .configuration = {.index = {2}}};
+  }
+  /// Until the state machine has answered.
+  void copy_and_restore() {
+    restore.copy(order());
+    settle();
+    EXPECT_EQ(turn.take<core::RestoreStored>().id, id);
+    applier.start_next();  // as the driver does at the end of its turn
+    settle();
   }
 
   core::Consensus core{runtime->now(), options(), one_server()};
@@ -64,13 +72,8 @@ struct UserRestoreOfALeader : PartsOfADriver {
 
 TEST_F(UserRestoreOfALeader, StoresTheStateTellsTheCoreAndRestoresTheStateMachine) {
   start(300'000);
-  restore.copy(order());
-  settle();
-  const auto stored = turn.take<core::RestoreStored>();
-  EXPECT_EQ(stored.id, id);
-  EXPECT_FALSE(stored.error.has_value());
-  applier.start_next();  // as the driver does at the end of its turn
-  settle();
+  copy_and_restore();
+  EXPECT_FALSE(turn.take<core::RestoreEnded>().error.has_value());
   EXPECT_EQ(journal.take(), "view restore300000");
   EXPECT_EQ(applier.applied(), LogIndex{51});
   EXPECT_TRUE(restore.busy());
@@ -79,11 +82,35 @@ TEST_F(UserRestoreOfALeader, StoresTheStateTellsTheCoreAndRestoresTheStateMachin
 }
 
 TEST_F(UserRestoreOfALeader, FailsTheCallersWhoseCommandsTheStateReplaces) {
+  add_entry(2, "change");
   add_entry(3, "command");
   start(10);
+  copy_and_restore();
+  EXPECT_EQ(answered(), "change:aborted_by_restore? command:aborted_by_restore");
+}
+
+TEST_F(UserRestoreOfALeader, KeepsTheCallersIfTheStateMachineRefusesTheState) {
+  ASSERT_TRUE((*snapshots->create(*one_server().snapshot))->close());
+  fsm->refuses_bytes = 7;
+  add_entry(3, "command");
+  start(7);
+  copy_and_restore();
+  EXPECT_EQ(answered(), "");
+  EXPECT_TRUE(turn.take<core::RestoreEnded>().error.has_value());
+  EXPECT_FALSE(turn.failure.has_value());
+}
+
+// The core has dropped the log for the snapshot.
+TEST_F(UserRestoreOfALeader, StopsADeposedServerWhoseStateMachineRefusesTheState) {
+  fsm->refuses_bytes = 7;
+  start(7);
   restore.copy(order());
   settle();
-  EXPECT_EQ(answered(), "command:aborted_by_restore");
+  core.step(runtime->now(), core::Replied<AppendEntriesReply>{.message = {.term = {9}}});
+  applier.start_next();
+  settle();
+  EXPECT_TRUE(turn.failure.has_value());
+  EXPECT_EQ(snapshots->list()->size(), 1U);
 }
 
 TEST_F(UserRestoreOfALeader, TellsTheCoreWhenTheStateCannotBeStored) {
@@ -91,7 +118,7 @@ TEST_F(UserRestoreOfALeader, TellsTheCoreWhenTheStateCannotBeStored) {
   start(10);
   restore.copy(order());
   settle();
-  EXPECT_TRUE(turn.take<core::RestoreStored>().error.has_value());
+  EXPECT_TRUE(turn.take<core::RestoreEnded>().error.has_value());
   EXPECT_FALSE(turn.failure.has_value());
 }
 

@@ -207,10 +207,14 @@ Future<OpenSnapshot> Raft::open_snapshot(std::string id) {
 }
 
 Future<void> Raft::restore(SnapshotMeta meta, std::unique_ptr<ByteSource> source) {
-  Future<LogIndex> committed = inner_->submit(
-      driver::RestoreCall{std::move(meta), std::move(source), inner_->promise<LogIndex>()});
   auto restored = inner_->promise<void>();
   Future<void> future = restored.future();
+  if (source == nullptr) {
+    restored.complete(refused(Errc::invalid_config, "the source of a restore must not be null"));
+    return future;
+  }
+  Future<LogIndex> committed = inner_->submit(
+      driver::RestoreCall{std::move(meta), std::move(source), inner_->promise<LogIndex>()});
   std::move(committed).then([restored = std::move(restored)](Result<LogIndex> index) mutable {
     restored.complete(index ? Result<void>{} : fail(std::move(index).error()));
   });

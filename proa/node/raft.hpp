@@ -118,8 +118,8 @@ class Raft {
   /// Replaces the state of the whole cluster by that of a snapshot, which may come from another
   /// cluster. `source` must yield `meta.size` bytes of state. Of `meta`, only index and size are
   /// used; the configuration stays. Completes once a majority has the state. Later writes are lost.
-  /// If the leader crashes meanwhile, servers may differ until restore is called again. Errors:
-  /// not_leader, busy, corrupt, io_error (nothing happened); leadership_lost, shutdown.
+  /// Errors: not_leader, busy, invalid_config, corrupt, io_error, and those of Fsm::restore
+  /// (nothing happened); leadership_lost, shutdown (servers may differ; call it again).
   Future<void> restore(SnapshotMeta meta, std::unique_ptr<ByteSource> source);
   /// Completes once this server has applied everything up to `index`. Errors: busy, shutdown;
   /// leadership_lost or io_error, if a hung disk or state machine keeps this server from it.
@@ -171,7 +171,7 @@ class Raft {
   /// that are on the fsm lane already.
   Future<void> shutdown();
   /// Completes with the reason when the node stops by itself, usually a disk error. Errors:
-  /// shutdown, if it was shut down.
+  /// shutdown, if it was shut down, also by Config::shutdown_on_remove.
   Future<Error> stopped();
 
  private:

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "proa/node/bootstrap.hpp"
-#include "proa/node/detail/fsms_test.hpp"
+#include "proa/node/detail/memory_servers_test.hpp"
 #include "proa/node/raft.hpp"
 #include "proa/store/memory_log_store.hpp"
 #include "proa/store/memory_snapshot_store.hpp"
@@ -232,6 +232,70 @@ TEST_P(Restoring, SnapshotOnRequestSaysWhatItCovers) {
 }
 
 INSTANTIATE_TEST_SUITE_P(LanesInlineAndNot, Restoring, ::testing::Values(0, 50, 100));
+
+/// Servers that can start again.
+struct ABackup : MemoryServers {
+  Future<void> restore(const std::string& at, const std::string& text, LogIndex last = {1000}) {
+    return nodes[at].raft->restore({.last = {.index = last}, .size = text.size()},
+                                   std::make_unique<TextSource>(text));
+  }
+  void expect_refusal(const Result<void>& done, Errc code) {
+    ASSERT_FALSE(done);
+    EXPECT_EQ(done.error().code, code) << to_string(done.error());
+    EXPECT_EQ(done.error().outcome, Outcome::not_executed);
+  }
+};
+
+TEST_F(ABackup, ThatTheStateMachineRefusesChangesNothing) {
+  for (const char* names : {"a", "abc"}) {
+    nodes.clear();
+    found(names);
+    write("x");
+    const std::string leader = wait_for_leader();
+    expect_refusal(await(restore(leader, "corrupt")), Errc::corrupt);
+    ASSERT_TRUE(nodes[leader].snapshots->list()->empty());
+    ASSERT_TRUE(await(nodes[leader].raft->apply(SharedBytes::copy_of("y"))));
+    stop(leader);
+    start(leader);
+    EXPECT_TRUE(all_hold("xy"));
+  }
+}
+
+TEST_F(ABackup, ThatIsRefusedAndHasReplacedTheOnlySnapshotStopsTheServer) {
+  nodes["a"].snapshots = std::make_shared<MemorySnapshotStore>(1);
+  found("a");
+  write("x");
+  ASSERT_TRUE(await(nodes["a"].raft->snapshot()));
+  EXPECT_FALSE(await(restore("a", "corrupt")));
+  const Result<Error> why = await(nodes["a"].raft->stopped());
+  ASSERT_TRUE(why);
+  EXPECT_NE(why->detail.find("Keep two snapshots"), std::string::npos) << why->detail;
+}
+
+// Both leaders would choose the index after that of the backup.
+TEST_F(ABackup, ThatIsRestoredAgainReachesTheLeaderThatStoppedWithIt) {
+  found("abc");
+  write("x");
+  const std::string first = wait_for_leader();
+  restore(first, "backup").then([](const Result<void>&) {});
+  ASSERT_TRUE(run_until([&] { return !nodes[first].snapshots->list()->empty(); }));
+  stop(first);
+  write("y");
+  start(first);
+  run_for(2s);
+  ASSERT_TRUE(await(restore(wait_for_leader(), "backup")));
+  write("z");
+  EXPECT_TRUE(all_hold("backupz"));
+}
+
+TEST_F(ABackup, WithoutAStateOrWithTheLargestIndexIsRefused) {
+  found("a");
+  write("x");
+  expect_refusal(await(restore("a", "backup", {UINT64_MAX})), Errc::invalid_config);
+  expect_refusal(await(nodes["a"].raft->restore({}, nullptr)), Errc::invalid_config);
+  write("y");
+  EXPECT_TRUE(all_hold("xy"));
+}
 
 }  // namespace
 }  // namespace proa

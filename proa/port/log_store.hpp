@@ -32,7 +32,7 @@ class LogStore {
   /// Removes the entries up to and including `last_removed`. If that is beyond the last entry, the
   /// log is empty afterwards and continues after `last_removed`.
   virtual Result<void> truncate_prefix(LogIndex last_removed) = 0;
-  /// Whether a write of `bytes` encoded bytes would be quick: it is small and needs no new file.
+  /// Whether a write of `bytes` encoded bytes would be quick and need no new file. Any thread.
   virtual bool ready_for(std::size_t bytes) const { return bytes < kInlineWriteMax; }
   /// Does part of the work that later writes need, such as creating the next file. True: call
   /// again.

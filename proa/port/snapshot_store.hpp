@@ -11,7 +11,7 @@
 
 namespace proa {
 
-/// A snapshot that is being written. Blocking. Threads: the snapshot lane.
+/// A new snapshot. Blocking. Threads: the snapshot lane; for Raft::restore the loop calls close.
 class SnapshotSink {
  public:
   virtual ~SnapshotSink() = default;  ///< cancels, unless closed or cancelled
@@ -41,7 +41,7 @@ class SnapshotStore {
   virtual Result<std::vector<SnapshotMeta>> list() const = 0;
   /// Errors: snapshot_not_found; corrupt if a checksum does not match.
   virtual Result<OpenSnapshot> open(const std::string& id) const = 0;
-  /// Removes a snapshot that the state machine refuses, so that the next start does not find it.
+  /// Removes a snapshot that the state machine refuses. For Raft::restore the loop calls it.
   virtual Result<void> remove(const std::string& id) {
     return fail(Errc::io_error, "this snapshot store cannot remove " + id);
   }

@@ -64,6 +64,13 @@ void Invariants::snapshot_removed(std::size_t server, const std::vector<Snapshot
   at.removes_snapshot = false;
   at.snapshot = left.empty() ? LogPosition{} : left.front().last;
   at.snapshot_needs = left.empty() ? LogIndex{} : left.front().catch_up_to;
+  if (restoring_ && at.leading && at.led == restoring_->term) {  // its state machine has refused it
+    restored_.erase(restoring_->index);
+    snapshots_.erase(restoring_->index);
+    restoring_.reset();
+    committed_.resize(at.commit.value);
+    committed_in_.resize(at.commit.value);
+  }
   if (at.corrupted || at.log.first() <= next(at.snapshot.index)) return;
   violated("durability: " + at.id.value + " removes a snapshot; the newest one left ends at " +
            to_string(at.snapshot) + ", its log begins at " + to_string(at.log.first()));
@@ -109,6 +116,9 @@ void Invariants::put_in_force(ServerShadow& at, LogPosition last) {
   at.restore_asked = false;
   restoring_ = last;
   restored_.insert(last.index);
+  // The leader may still commit its own entries while its state machine restores.
+  while (const std::optional<EntryFacts> own = facts_at(at, next(last_committed())))
+    committed_.push_back(*own);
   const EntryFacts nothing{.term = last.term, .kind = EntryKind::noop};
   committed_.resize(last.index.value, nothing);
   committed_in_.resize(last.index.value, last.term);
