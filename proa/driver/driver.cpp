@@ -192,9 +192,13 @@ void Driver::end_input() {
   if (running()) deadline_.arm(core_.deadline());
 }
 
-void Driver::end_turn() {
+void Driver::run_turn_end_tasks() {
   for (Fn<void()>& task : std::exchange(turn_end_tasks_, {}))
     task();
+}
+
+void Driver::end_turn() {
+  run_turn_end_tasks();
   if (!running()) return;
   callers_.on_turn_end(view_);
   listener_->on_turn_end(view_, applier_.applied());

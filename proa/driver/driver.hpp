@@ -114,6 +114,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void request_turn(Instant now);
   void at_turn_end(Fn<void()> task) override;
   void end_input();
+  void run_turn_end_tasks();
   void end_turn();
   void measure_progress(Instant now);
   void measure_turn();
@@ -154,6 +155,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void leave_when_applied();
   void leave_if_due();
   void stop();
+  void publish_last_view();
   void drain_lanes();
   void fail_committed();
   void end();

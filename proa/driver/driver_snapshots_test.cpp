@@ -340,5 +340,20 @@ TEST_F(DriverSnapshots, AreCancelledByALeaderThatIsDeposed) {
   EXPECT_TRUE(end->error.has_value()) << "an incomplete state must end with an error";
 }
 
+// A transport may keep the pipe when the lanes are gone. The next chunk would be read on one.
+TEST_F(DriverSnapshots, AreEndedWhenTheServerStopsEvenIfThePipeIsFull) {
+  fsm->state_bytes = 20 * BytePipe::kChunkBytes;
+  need_to_send();
+  run_for(100ms);
+  const std::shared_ptr<BytePipe> pipe = sent().state;
+  transport->peers["c"]->snapshots.clear();  // or the peer would stop the pipe
+  Fn<void()> close = [this] { driver->close(); };
+  runtime->run_on_loop(close);
+  run_for(100ms);
+  for (std::size_t chunk = 0; chunk < BytePipe::kChunksMax; ++chunk)
+    EXPECT_FALSE(pipe->try_pull().end);
+  EXPECT_TRUE(pipe->try_pull().end);
+}
+
 }  // namespace
 }  // namespace proa::driver

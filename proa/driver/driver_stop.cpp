@@ -41,10 +41,12 @@ void Driver::leave_when_applied() {
   leave_by_.arm(parts_.runtime->now() + hand_over_limit(parts_.config));
 }
 
+/// The end of this turn gives followers their last answers, and the next turn sends these.
 void Driver::leave_if_due() {
   if (!running()) return;
   if (hand_over_ && !core_.leads()) leave_when_applied();
-  if (leave_after_ && *leave_after_ <= applier_.applied()) stop();
+  if (!leave_after_ || applier_.applied() < *leave_after_) return;
+  at_turn_end([this] { at_turn_end([this] { stop(); }); });
 }
 
 /// Leaves the cluster. Committed entries that the state machine is running are still answered. All
@@ -53,6 +55,7 @@ void Driver::stop() {
   if (!running()) return;
   life_ = Life::stopping;
   state_metrics_.on_end();
+  publish_last_view();
   parts_.inbox->close();
   deadline_.disarm();
   leave_by_.disarm();
@@ -75,6 +78,17 @@ void Driver::stop() {
   installer_.stop();
   user_restore_.stop();
   drain_lanes();
+}
+
+/// The lanes may stay busy for long, and another server may lead meanwhile.
+void Driver::publish_last_view() {
+  core::View last = view_;
+  if (last.role == core::Role::leader) {
+    last.role = core::Role::follower;
+    last.leader.reset();
+    last.peers.clear();
+  }
+  at_turn_end([this, last = std::move(last)] { listener_->on_turn_end(last, applier_.applied()); });
 }
 
 void Driver::shut_down(Promise<void> done) {
@@ -116,9 +130,12 @@ void Driver::fail_committed() { callers_.fail_entries_from({}, shutdown_error(Ou
 void Driver::close() {
   if (parts_.runtime->ended()) return requests_.drop_all();
   stop();
+  fail_committed();
+  run_turn_end_tasks();
+  lifetime_.end();
+  lanes_.fsm.reset();  // waits for the queries that run; see drain_lanes
   end();
-  for (Fn<void()>& task : std::exchange(turn_end_tasks_, {}))
-    task();
+  run_turn_end_tasks();
 }
 
 }  // namespace proa::driver

@@ -56,9 +56,11 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
     lane_.post([self = shared_from_this()] { self->next(); });
   }
 
-  /// From the loop.
+  /// From the loop. A transport may keep the pipe for longer than the lane lives, so no callback
+  /// may stay there.
   void cancel() {
     cancelled_.with([](bool& cancelled) { cancelled = true; });
+    post_next();
   }
   const std::shared_ptr<BytePipe>& pipe() const { return pipe_; }
   const std::string& failures() const { return failures_; }  ///< valid after open()

@@ -26,7 +26,7 @@ class SnapshotSender : public std::enable_shared_from_this<SnapshotSender> {
   /// suitable snapshot can be read.
   using Done = Fn<void(const core::Sent& sent, Result<Reply> reply)>;
 
-  /// `snapshot_lane` must outlive the reading, which ends when the transport stops its pipe.
+  /// `snapshot_lane` must outlive the reading, whose last task the destructor posts.
   SnapshotSender(SnapshotSenderParts parts, LaneExecutor& snapshot_lane)
       : parts_(std::move(parts)), snapshot_lane_(snapshot_lane) {}
   ~SnapshotSender();

@@ -194,6 +194,17 @@ TEST_P(Forwarding, AFollowerRemovesItself) {
   EXPECT_FALSE(is_member(status(leader), server(at)));
 }
 
+// The leader stops once it has applied its removal.
+TEST_P(Forwarding, AFollowerRemovesItsLeader) {
+  found_forwarding();
+  const std::size_t leader = wait_for_leader();
+  const std::size_t at = follower(leader);
+  const Result<LogIndex> removed = await(raft(at).remove_server(server(leader).id, {}));
+  ASSERT_TRUE(removed) << to_string(removed.error());
+  EXPECT_FALSE(is_member(status(at), server(leader)));
+  EXPECT_TRUE(run_until([&] { return status(leader).role == Role::shutdown; }));
+}
+
 // The follower is far behind, so the leader's answers come long before the entries that they name.
 TEST_P(Forwarding, CallsEndIfTheEntriesThatTheyNeedNeverArrive) {
   found_forwarding({.servers = 4, .adjust = [](testing::SimClusterOptions& options) {

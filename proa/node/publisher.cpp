@@ -37,13 +37,13 @@ struct Changes {
 
 /// Runs at the end of every turn, so it copies only what may differ.
 void update(Status& status, const core::View& view, LogIndex applied, Changes changes) {
-  status.role = role_of(view.role);
-  status.term = view.term;
   if (changes.leader || changes.configurations) {
     std::optional<Server> leader = driver::leader_of(view);
-    if (leader != status.leader) status.leader_published.clear();
+    if (leader != status.leader || view.term != status.term) status.leader_published.clear();
     status.leader = std::move(leader);
   }
+  status.role = role_of(view.role);
+  status.term = view.term;
   status.last_log = view.last_log;
   status.commit_index = view.commit_index;
   status.durable_index = view.durable_index;
@@ -87,21 +87,25 @@ void Subscription::end() {
 }
 
 void Publisher::on_turn_end(const core::View& view, LogIndex applied) {
-  const Changes changes{.leader = !is_known(known_.leader, view),
+  // A leader that is elected again may be a new process, with another published text.
+  const bool is_new_term = view.leader && view.term != known_.term;
+  const Changes changes{.leader = is_new_term || !is_known(known_.leader, view),
                         .configurations = revision_ != view.configurations_revision};
   revision_ = view.configurations_revision;
   status_.with([&](Status& status) { update(status, view, applied, changes); });
   const bool same_role = known_.role == role_of(view.role);
   if (same_role && !changes.leader && !changes.configurations) return;
   const Status now = status_.copy();
-  const Known before = std::exchange(
-      known_, {.role = now.role, .leader = now.leader, .configuration = now.latest_configuration});
+  const Known before = std::exchange(known_, {.role = now.role,
+                                              .term = now.term,
+                                              .leader = now.leader,
+                                              .configuration = now.latest_configuration});
   if (before.role != now.role) {
     log(LogLevel::info,
         std::string{"now "} + to_string(now.role) + " in term " + to_string(now.term));
     publish(RoleChanged{.role = now.role, .term = now.term});
   }
-  if (before.leader != now.leader) {
+  if (is_new_term || before.leader != now.leader) {
     publish(LeaderChanged{.leader = now.leader, .term = now.term});
   }
   if (before.configuration != now.latest_configuration) {
@@ -165,6 +169,7 @@ void Publisher::on_failure(const Error& why) {
 }
 
 void Publisher::on_end() {
+  if (known_.role == Role::shutdown) return;
   on_long_work(std::nullopt);
   known_ = {.role = Role::shutdown};
   const Term term = status_.with([](Status& status) {
@@ -226,16 +231,17 @@ void Publisher::introduce(std::uint64_t number, const Observer& observer) {
   });
   if (!is_wanted) return;
   const Status now = status_.copy();
-  (*observer)(RoleChanged{.role = now.role, .term = now.term});
-  (*observer)(LeaderChanged{.leader = now.leader, .term = now.term});
-  (*observer)(ConfigurationChanged{.configuration = now.latest_configuration});
-  if (now.long_work) (*observer)(LongWorkChanged{now.long_work});
+  tell(number, RoleChanged{.role = now.role, .term = now.term});
+  tell(number, LeaderChanged{.leader = now.leader, .term = now.term});
+  tell(number, ConfigurationChanged{.configuration = now.latest_configuration});
+  if (now.long_work) tell(number, LongWorkChanged{now.long_work});
 }
 
+/// Destroys the callback without the lock, because it may own another subscription.
 void Publisher::forget(std::uint64_t observer) {
-  observers_.with([observer](Observers& observers) {
-    observers.by_number.erase(observer);
+  const auto removed = observers_.with([observer](Observers& observers) {
     observers.new_ones.erase(observer);
+    return observers.by_number.extract(observer);
   });
 }
 
@@ -261,13 +267,22 @@ void Publisher::end_with(Result<Error> why) {
 }
 
 void Publisher::publish(const AnyEvent& event) {
-  std::vector<Observer> all;
+  std::vector<std::uint64_t> numbers;
   observers_.with([&](const Observers& observers) {
     for (const auto& [number, observer] : observers.by_number)
-      all.push_back(observer);
+      numbers.push_back(number);
   });
-  for (const Observer& observer : all)
-    (*observer)(event);
+  for (const std::uint64_t number : numbers)
+    tell(number, event);
+}
+
+/// The call before this one may have ended the subscription.
+void Publisher::tell(std::uint64_t number, const AnyEvent& event) {
+  const Observer observer = observers_.with([number](const Observers& observers) {
+    const auto found = observers.by_number.find(number);
+    return found == observers.by_number.end() ? nullptr : found->second;
+  });
+  if (observer != nullptr) (*observer)(event);
 }
 
 void Publisher::log(LogLevel level, const std::string& text) const {

@@ -50,12 +50,14 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
   };
   struct Known {  ///< to the observers
     Role role = Role::follower;
+    Term term = {};
     std::optional<Server> leader = {};
     ConfigurationAt configuration = {};
   };
   std::uint64_t add(const Observer& observer);
   void introduce(std::uint64_t number, const Observer& observer);
   void publish(const AnyEvent& event);
+  void tell(std::uint64_t number, const AnyEvent& event);
   void end_with(Result<Error> why);
   void log(LogLevel level, const std::string& text) const;
 

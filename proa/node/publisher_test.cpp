@@ -1,0 +1,73 @@
+// Goal: observers hear of each change, and of nothing once their subscription has ended.
+
+#include "proa/node/detail/publisher.hpp"
+
+#include <gtest/gtest.h>
+
+#include "proa/testing/sim/sim_runtime.hpp"
+
+namespace proa {
+namespace {
+
+struct Publishing : ::testing::Test {
+  ~Publishing() override { runtime->kill(); }
+  void follow(const char* leader, Term term) {
+    core::View view;
+    view.term = term;
+    view.leader = {.id = {leader}, .address = {leader}};
+    publisher->on_turn_end(view, {});
+  }
+
+  testing::Scheduler scheduler{1};
+  std::shared_ptr<testing::SimRuntime> runtime =
+      std::make_shared<testing::SimRuntime>(scheduler, testing::SimRuntimeOptions{}, 1);
+  std::shared_ptr<Publisher> publisher =
+      std::make_shared<Publisher>(runtime, std::make_shared<NullLogger>());
+};
+
+TEST_F(Publishing, SkipsAnObserverWhoseSubscriptionAnEarlierOneHasEnded) {
+  int calls = 0;
+  Subscription second;
+  const Subscription first = publisher->observe([&](const Event&) { second = {}; });
+  second = publisher->observe([&](const Event&) { ++calls; });
+  follow("a", {1});
+  EXPECT_EQ(calls, 0);
+}
+
+TEST_F(Publishing, TellsThePresentStateOnlyUntilTheSubscriptionEnds) {
+  int calls = 0;
+  Subscription subscription;
+  subscription = publisher->observe_all([&](const AnyEvent&) {
+    ++calls;
+    subscription = {};
+  });
+  while (scheduler.run_next()) {
+  }
+  EXPECT_EQ(calls, 1);
+}
+
+// It may be a new process, which publishes another text.
+TEST_F(Publishing, TellsOfALeaderThatIsElectedAgain) {
+  std::vector<Term> terms;
+  const Subscription subscription = publisher->observe(
+      [&](const Event& event) { terms.push_back(std::get<LeaderChanged>(event).term); });
+  follow("a", {1});
+  publisher->set_leader_published({"a"}, "port 1");
+  follow("a", {1});
+  EXPECT_EQ(publisher->status().leader_published, "port 1");
+  follow("a", {2});
+  EXPECT_EQ(publisher->status().leader_published, "");
+  EXPECT_EQ(terms, (std::vector<Term>{{1}, {2}}));
+}
+
+TEST_F(Publishing, EndsASubscriptionThatAnObserverOwns) {
+  int calls = 0;
+  Subscription outer = publisher->observe(
+      [inner = publisher->observe([&](const Event&) { ++calls; })](const Event&) {});
+  outer = {};
+  follow("a", {1});
+  EXPECT_EQ(calls, 0);
+}
+
+}  // namespace
+}  // namespace proa

@@ -1,0 +1,70 @@
+// Goal: a server that stops tells the truth about itself, and keeps no caller's variables in use.
+
+#include "proa/node/detail/cluster_fixture_test.hpp"
+#include "proa/node/detail/memory_servers_test.hpp"
+
+namespace proa {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct StoppingWithBusyLanes : SimulatedServers {};
+INSTANTIATE_TEST_SUITE_P(LanesInlineAndNot, StoppingWithBusyLanes,
+                         ::testing::Range<std::uint64_t>(1, 4));
+
+// The only voter cannot hand over.
+TEST_P(StoppingWithBusyLanes, ALeaderSaysAtOnceThatItLeadsNoMore) {
+  found({.servers = 3, .founders = GetParam() == 1 ? 1U : 3U});
+  const std::size_t leader = wait_for_leader();
+  add(leader, 1);
+  std::vector<Role> roles;
+  const Subscription subscription = raft(leader).observe([&](const Event& event) {
+    if (const auto* changed = std::get_if<RoleChanged>(&event)) roles.push_back(changed->role);
+  });
+  cluster->set_lane_slow(leader, Lane::snapshot, 24h);
+  const auto shutdown = watch(raft(leader).shutdown());
+  run_for(10s);
+  ASSERT_FALSE(shutdown->has_value());
+  EXPECT_EQ(roles, std::vector{Role::follower});
+  EXPECT_EQ(status(leader).role, Role::follower);
+  EXPECT_EQ(status(leader).leader, std::nullopt);
+}
+
+struct Stopping : MemoryServers {};
+
+TEST_F(Stopping, IsToldOnce) {
+  found("a");
+  int told = 0;
+  const Subscription subscription = nodes["a"].raft->observe([&](const Event& event) {
+    const auto* changed = std::get_if<RoleChanged>(&event);
+    if (changed != nullptr && changed->role == Role::shutdown) ++told;
+  });
+  ASSERT_TRUE(await(nodes["a"].raft->shutdown()));
+  ASSERT_TRUE(await(nodes["a"].raft->shutdown()));
+  stop("a");
+  EXPECT_EQ(told, 1);
+}
+
+// A query may refer to variables of its caller. The server is destroyed after each event in turn.
+TEST_F(Stopping, ByTheDestructorAnswersNoReadWhoseQueryIsStillToRun) {
+  found("a");
+  for (int events = 0; events < 20; ++events) {
+    write("x");
+    bool is_answered = false;
+    const auto query = [&] {
+      EXPECT_FALSE(is_answered) << "destroyed after " << events << " events";
+      return 1;
+    };
+    nodes["a"].raft->read(ReadLevel::stale, query).then([&](const Result<int>&) {
+      is_answered = true;
+    });
+    for (int event = 0; event < events; ++event)
+      scheduler.run_next();
+    stop("a");
+    ASSERT_TRUE(run_until([&] { return is_answered; }));
+    start("a");
+  }
+}
+
+}  // namespace
+}  // namespace proa
