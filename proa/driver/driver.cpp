@@ -12,6 +12,8 @@ namespace {
 
 /// The probe gets the resource use once in this many turns.
 constexpr std::uint64_t kTurnsPerReport = 16;
+/// A snapshot leaves out at most this many no-ops and barriers at the end of the log.
+constexpr std::uint64_t kEntriesWithoutChangeMax = 8192;
 
 }  // namespace
 
@@ -429,7 +431,8 @@ SnapshotPoint Driver::snapshot_point() const {
   // storage has the whole snapshot (Fsm::durable_index). But the log must not fill with them.
   const LogIndex changed = std::max(applier_.last_change(), now.snapshot.index);
   const IndexRange without_change{.first = next(changed), .last = applied};
-  if (without_change.size() <= parts_.config.snapshot_threshold) applied = changed;
+  const std::uint64_t most = std::min(parts_.config.snapshot_threshold, kEntriesWithoutChangeMax);
+  if (without_change.size() <= most) applied = changed;
   const std::optional<Term> term = core_.term_at(applied);
   PROA_ASSERT(term.has_value());  // the log reaches back to the newest snapshot
   return {.applied = {.term = *term, .index = applied},

@@ -39,6 +39,18 @@ TEST_P(LargestSettings, OfTheThresholdsMakeNoSnapshotDue) {
   expect_only_the_snapshot_asked_for();
 }
 
+TEST_P(LargestSettings, OfTheThresholdLetASnapshotCoverManyBarriers) {
+  found_with([](SimClusterOptions& options) { options.config.snapshot_threshold = UINT64_MAX; });
+  const std::size_t leader = wait_for_leader();
+  for (int barrier = 0; barrier < 9000; ++barrier)
+    watch(raft(leader).barrier());
+  const Result<LogIndex> last = await(raft(leader).barrier());
+  ASSERT_TRUE(last) << to_string(last.error());
+  const Result<SnapshotMeta> taken = await(raft(leader).snapshot());
+  ASSERT_TRUE(taken) << to_string(taken.error());
+  EXPECT_EQ(taken->last.index, *last);
+}
+
 TEST_P(LargestSettings, OfTheIntervalMakeNoSnapshotDue) {
   found_with([](SimClusterOptions& options) {
     options.config.snapshot_interval = Duration::max();
