@@ -121,7 +121,7 @@ void CommandForwarder::send() {
     timer_.arm(queue_.deadline());
     if ((leads || leader_) && now < pause_until_) timer_.arm(pause_until_);
   }
-  if (!leader_ && !placed_.empty()) timer_.arm(placed_.begin()->second.deadline);
+  if (!leader_ && !leads_ && !placed_.empty()) timer_.arm(placed_.begin()->second.deadline);
 }
 
 void CommandForwarder::send_command(CommandQueue::Command command) {

@@ -38,6 +38,8 @@ struct DriverOfAServer : ::testing::Test {
     bool log_is_new = false;
     std::size_t inbox_requests_max = Config{}.inbox_requests_max;
     std::size_t inbox_bytes_max = Config{}.inbox_bytes_max;
+    Duration leader_wait = Config{}.leader_wait;
+    std::shared_ptr<LeaderLink> leader_link = {};
   };
   DriverOfAServer() : DriverOfAServer(Setting{}) {}
   explicit DriverOfAServer(Setting setting) {
@@ -77,6 +79,7 @@ struct DriverOfAServer : ::testing::Test {
     config.tail_cache_bytes_max = setting.tail_cache_bytes_max;
     config.inbox_requests_max = setting.inbox_requests_max;
     config.inbox_bytes_max = setting.inbox_bytes_max;
+    config.leader_wait = setting.leader_wait;
     config.logger = logger;
     config.metrics = metrics;
     driver =
@@ -88,7 +91,8 @@ struct DriverOfAServer : ::testing::Test {
                                              .snapshots = snapshots,
                                              .transport = transport,
                                              .inbox = inbox,
-                                             .restored = restored},
+                                             .restored = restored,
+                                             .leader_link = setting.leader_link},
                                  listener);
     Fn<void()> begin = [this] { EXPECT_TRUE(driver->start()); };
     runtime->run_on_loop(begin);

@@ -411,10 +411,17 @@ void SimCluster::check_limits(std::size_t server, const driver::ResourceUse& hel
 }
 
 bool SimCluster::step() {
+  constexpr std::uint64_t kEventsAtOnceMax = 5'000'000;
   const auto is_over = [this] {
     return invariants_->violation() || invariants_->has_lost_a_restore();
   };
+  const Instant before = scheduler_.now();
   if (is_over() || !scheduler_.run_next()) return false;
+  events_at_once_ = scheduler_.now() == before ? events_at_once_ + 1 : 0;
+  if (events_at_once_ == kEventsAtOnceMax) {
+    invariants_->violated("busy loop: " + std::to_string(kEventsAtOnceMax) +
+                          " events ran and no time passed; a task or timer repeats itself at once");
+  }
   end_crashed_processes();
   return !is_over();
 }

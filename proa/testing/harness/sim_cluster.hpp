@@ -262,6 +262,7 @@ class SimCluster {
   std::vector<std::size_t>
       crashed_;  ///< at a disk operation; their processes are not destroyed yet
   std::uint64_t elections_seen_ = 0;
+  std::uint64_t events_at_once_ = 0;  ///< since the time has last changed
   std::function<void(std::size_t)> on_crash_;
   std::function<void(std::size_t)> on_leader_;
   std::function<void(std::size_t)> on_install_;

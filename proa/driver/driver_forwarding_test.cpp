@@ -1,0 +1,54 @@
+#include "proa/driver/driver_fixture_test.hpp"
+
+namespace proa::driver {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Keeps the last command until the test tells its place.
+struct ScriptedLeader final : LeaderLink {
+  void follow(const std::optional<Server>&) override {}
+  void propose(const ForwardedCommand&, Duration, Fn<void(Result<LogPosition>)> done) override {
+    placed = std::move(done);
+  }
+  void apply(const ForwardedCommand&, Fn<void(Result<Applied>)>) override { ADD_FAILURE(); }
+  void read_index(LogIndex, Duration, Fn<void(Result<LogIndex>)>) override { ADD_FAILURE(); }
+  void change(const core::ChangeRequested&, Fn<void(Result<LogIndex>)>) override { ADD_FAILURE(); }
+
+  Fn<void(Result<LogPosition>)> placed;
+};
+
+struct DriverForwarding : DriverOfAServer {
+  explicit DriverForwarding(
+      const std::shared_ptr<ScriptedLeader>& link = std::make_shared<ScriptedLeader>())
+      : DriverOfAServer({.leader_wait = 3s, .leader_link = link}), leader(link) {}
+  std::shared_ptr<ScriptedLeader> leader;
+};
+
+// The new leader lacks the entry. Only its first commit tells that the command was not executed.
+TEST_F(DriverForwarding, ANewLeaderStaysIdleWhileItsOwnForwardedCommandIsOverdue) {
+  receive_append({{1}, {1}}, {}, {1});
+  settle();
+  propose();
+  settle();
+  runtime->loop().post([this] { leader->placed(LogPosition{{1}, {5}}); });
+  run_until([this] { return transport->peers.contains("b"); });
+  answer("b", Channel::control, RequestPreVoteReply{.term = {2}, .granted = true});
+  settle();
+  answer("b", Channel::control, RequestVoteReply{.term = {2}, .granted = true});
+
+  const Instant until = scheduler.now() + 4s;
+  const std::size_t turns_max = listener->turns + 1000;
+  while (scheduler.now() < until && listener->turns < turns_max && scheduler.run_next()) {
+    if (transport->peers["b"]->control.empty()) continue;
+    answer("b", Channel::control, AppendEntriesReply{.term = {2}, .success = true});
+  }
+  ASSERT_LT(listener->turns, turns_max);
+  EXPECT_EQ(answered(), "");
+  accept_append("b");
+  settle();
+  EXPECT_EQ(answered(), "leadership_lost");
+}
+
+}  // namespace
+}  // namespace proa::driver
