@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/admin/messages.hpp"
+#include "server/admin/membership_note.hpp"
 
 namespace proa::server {
 
@@ -29,17 +29,22 @@ void Promotion::check_later() {
 
 void Promotion::check() {
   const Status status = raft_.status();
-  const Server* const listed = status.latest_configuration.configuration.find(self_.id);
-  if (listed != nullptr && *listed == self_) {
+  const Configuration& members = status.latest_configuration.configuration;
+  const Server* const listed = members.find(goal_.id);
+  if (listed != nullptr && *listed == wanted(*listed)) {
     Fn<void()> done = std::exchange(done_, {});
     return done();
   }
   if (listed == nullptr && was_listed_) return stop();
   was_listed_ = listed != nullptr;
-  if (listed != nullptr && listed->address != self_.address)
-    return check_own_address(leader_or_member(status));
-  if (!status.leader) return check_later();
-  request_change(status.leader->address);
+  if (!status.leader && members.empty()) return check_later();
+  find_leader(leader_or_member(status));
+}
+
+Server Promotion::wanted(const Server& listed) const {
+  return {.suffrage = goal_.wants_vote ? Suffrage::voter : listed.suffrage,
+          .id = goal_.id,
+          .address = goal_.address};
 }
 
 /// A leader cannot reach a server that moved, which therefore does not know it. The other members
@@ -48,34 +53,72 @@ ServerAddress Promotion::leader_or_member(const Status& status) {
   if (status.leader) return status.leader->address;
   const std::vector<Server>& members = status.latest_configuration.configuration.servers;
   const Server& next = members[asked_++ % members.size()];
-  return next.id == self_.id ? members[asked_++ % members.size()].address : next.address;
+  return next.id == goal_.id ? members[asked_++ % members.size()].address : next.address;
 }
 
-/// With a mistyped address the cluster would lose this server. `first` leads or knows who does.
-void Promotion::check_own_address(const ServerAddress& first) {
-  calls_->call(self_.address, {.kind = CallKind::status},
-               [weak = weak_from_this(), first](const Result<SharedBytes>& answer) {
+/// After a failure, or after stop(), `answered` does not run.
+void Promotion::request_status(const ServerAddress& address,
+                               Fn<void(const ServerStatus&)> answered) {
+  calls_->call(address, {.kind = CallKind::status},
+               [weak = weak_from_this(),
+                answered = std::move(answered)](const Result<SharedBytes>& answer) mutable {
                  const auto self = weak.lock();
                  if (self == nullptr || !self->done_) return;
                  const auto status =
                      answer ? decode_status(*answer) : Result<ServerStatus>{fail(answer.error())};
-                 if (!status || status->id != self->self_.id) return self->check_later();
-                 self->request_change(first);
+                 if (status) return answered(*status);
+                 self->report(status.error());
+                 self->check_later();
                });
 }
 
-void Promotion::request_change(const ServerAddress& first) {
-  const SharedBytes body = CallWriter{}.u64(0).server(self_).take();
-  calls_->call(first, {.kind = CallKind::add, .body = body},
+/// `first` leads or knows the leader.
+void Promotion::find_leader(const ServerAddress& first) {
+  request_status(first, [this, first](const ServerStatus& asked) {
+    if (asked.raft.role == Role::leader) return on_leader(first, asked.raft);
+    if (!asked.raft.leader) return check_later();
+    const ServerAddress leader = asked.raft.leader->address;
+    request_status(leader, [this, leader](const ServerStatus& named) {
+      named.raft.role == Role::leader ? on_leader(leader, named.raft) : check_later();
+    });
+  });
+}
+
+void Promotion::on_leader(const ServerAddress& leader, const Status& status) {
+  const ConfigurationAt& members = status.latest_configuration;
+  const Server* const listed = members.configuration.find(goal_.id);
+  if (listed == nullptr) {
+    if (!std::exchange(reported_removal_, true)) {
+      const Server self{.id = goal_.id, .address = goal_.address};
+      logger_->log(LogLevel::warn, membership_note(members.configuration, self, {}));
+    }
+    return check_later();  // an operator may add it again
+  }
+  const Server changed = wanted(*listed);
+  if (changed == *listed) return check_later();  // the entry is on its way here
+  if (changed.address == listed->address) return request_change(leader, changed, members.index);
+  // With a mistyped address the cluster would lose this server.
+  request_status(goal_.address,
+                 [this, leader, changed, based_on = members.index](const ServerStatus& there) {
+                   there.id == goal_.id ? request_change(leader, changed, based_on) : check_later();
+                 });
+}
+
+void Promotion::request_change(const ServerAddress& leader, const Server& server,
+                               LogIndex based_on) {
+  const SharedBytes body = CallWriter{}.u64(based_on.value).server(server).take();
+  calls_->call(leader, {.kind = CallKind::add, .body = body},
                [weak = weak_from_this()](const Result<SharedBytes>& answer) {
                  const auto self = weak.lock();
                  if (self == nullptr || !self->done_) return;
-                 if (!answer && self->reported_.insert(answer.error().code).second) {
-                   self->logger_->log(LogLevel::info, "this server asks again to be listed: " +
-                                                          answer.error().detail);
-                 }
+                 if (!answer) self->report(answer.error());
                  self->check_later();  // sees in the configuration whether the change was made
                });
+}
+
+void Promotion::report(const Error& error) {
+  if (!reported_.insert(error.code).second) return;
+  logger_->log(LogLevel::info, "this server asks again to be listed: " + error.detail);
 }
 
 }  // namespace proa::server

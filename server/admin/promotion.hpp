@@ -6,24 +6,33 @@
 #include "proa/base/logger.hpp"
 #include "proa/node/raft.hpp"
 #include "server/admin/leader_calls.hpp"
+#include "server/admin/messages.hpp"
 
 namespace proa::server {
 
-/// Has the leader change how this server is listed. It becomes a voter once it has caught up, see
-/// Raft::add_voter. A server that moved gets its new address, if it answers there. Threads: the
-/// loop.
+/// Has the leader change how this server is listed. A server that moved gets its new address, if it
+/// answers there. With `wants_vote` it becomes a voter once it has caught up, see Raft::add_voter.
+///
+/// The configuration of this server may lack changes of an operator. So each request is based on
+/// the leader's, and none is made while the leader does not list this server. Threads: the loop.
 class Promotion : public std::enable_shared_from_this<Promotion> {
  public:
+  struct Goal {
+    ServerId id = {};
+    ServerAddress address = {};
+    bool wants_vote = false;  ///< false: the suffrage stays as the leader lists it
+  };
+
   Promotion(std::shared_ptr<Runtime> runtime, Raft& raft, std::shared_ptr<LeaderCalls> calls,
-            Server self, std::shared_ptr<Logger> logger = std::make_shared<NullLogger>())
+            Goal goal, std::shared_ptr<Logger> logger = std::make_shared<NullLogger>())
       : runtime_(std::move(runtime)),
         raft_(raft),
         calls_(std::move(calls)),
-        self_(std::move(self)),
+        goal_(std::move(goal)),
         logger_(std::move(logger)) {}
 
-  /// `done` runs once, on the loop, when this server is listed as `self`. Without a call if it is
-  /// removed meanwhile, but for a server that has just been added.
+  /// `done` runs once, on the loop, when the configuration of this server lists it as the goal
+  /// says. Without a call if that configuration drops it meanwhile.
   void start(Fn<void()> done);
   void stop();  ///< `done` will not run
   bool running() const { return static_cast<bool>(done_); }
@@ -31,16 +40,21 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
  private:
   void check_later();
   void check();
+  Server wanted(const Server& listed) const;
   ServerAddress leader_or_member(const Status& status);
-  void check_own_address(const ServerAddress& first);
-  void request_change(const ServerAddress& first);
+  void request_status(const ServerAddress& address, Fn<void(const ServerStatus&)> answered);
+  void find_leader(const ServerAddress& first);
+  void on_leader(const ServerAddress& leader, const Status& status);
+  void request_change(const ServerAddress& leader, const Server& server, LogIndex based_on);
+  void report(const Error& error);
 
   std::shared_ptr<Runtime> runtime_;
   Raft& raft_;
   std::shared_ptr<LeaderCalls> calls_;
-  Server self_;
+  Goal goal_;
   std::shared_ptr<Logger> logger_;
   std::set<Errc> reported_;  ///< each kind of failure is logged once
+  bool reported_removal_ = false;
   bool was_listed_ = false;
   std::size_t asked_ = 0;  ///< members, while no leader is known
   Fn<void()> done_ = {};

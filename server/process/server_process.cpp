@@ -281,13 +281,13 @@ void ServerProcess::on_configuration() {
 void ServerProcess::correct_membership(const Configuration& members) {
   if (promotion_ != nullptr && promotion_->running()) return;
   const bool joins = data_->identity().bootstrap == BootstrapState::joining;
-  Server self{.id = data_->identity().id(), .address = peer_port_->local_address()};
-  const Server* const listed = members.find(self.id);
+  const Promotion::Goal goal{
+      .id = data_->identity().id(), .address = peer_port_->local_address(), .wants_vote = joins};
+  const Server* const listed = members.find(goal.id);
   if (listed == nullptr && was_member_) return;
-  if (listed != nullptr && !joins) self.suffrage = listed->suffrage;
-  const bool has_moved = listed != nullptr && listed->address != self.address;
+  const bool has_moved = listed != nullptr && listed->address != goal.address;
   if (!joins && !has_moved) return;
-  promotion_ = std::make_shared<Promotion>(runtime_, *raft_, calls_to_members(), self, logger_);
+  promotion_ = std::make_shared<Promotion>(runtime_, *raft_, calls_to_members(), goal, logger_);
   promotion_->start([this, joins] {
     if (!joins) return logger_->log(LogLevel::info, "the cluster knows the new address");
     logger_->log(LogLevel::info, "this server has caught up and is a voter");

@@ -21,6 +21,10 @@ if(TARGET proa)
   add_test(NAME program.Http
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/http_test.py $<TARGET_FILE:proa>)
   set_tests_properties(program.Http PROPERTIES TIMEOUT 300)
+  add_test(NAME program.Membership
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/membership_test.py
+                   $<TARGET_FILE:proa>)
+  set_tests_properties(program.Membership PROPERTIES TIMEOUT 300)
   foreach(suite AlertRules Dashboard)
     add_test(NAME program.${suite}
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/alerts_test.py
