@@ -4,8 +4,12 @@
     membership_test.py PROGRAM [unittest arguments]
 """
 
+import contextlib
 import json
+import select
+import socket
 import sys
+import threading
 import time
 import unittest
 
@@ -72,6 +76,56 @@ class MovedWhileDown(MembershipTest):
         cluster = self.restart_elsewhere_after("demote")
         cluster.running["n3"].wait_line("knows the new address")
         self.assertEqual(self.members(cluster)["n3"], ("Nonvoter", cluster.member("n3").peers))
+
+
+class NarrowLink:
+    """Passes connections on to a port, but ends each one that carries more than `bytes_max`."""
+
+    def __init__(self, port, to, bytes_max):
+        self.listener = socket.create_server(("127.0.0.1", port))
+        self.to = to
+        self.bytes_max = bytes_max
+        self.cut = threading.Event()
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def close(self):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.listener.close()
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                threading.Thread(target=self.carry, args=(self.listener.accept()[0],), daemon=True).start()
+
+    def carry(self, near):
+        with contextlib.suppress(OSError), near, socket.create_connection(("127.0.0.1", self.to)) as far:
+            carried = 0
+            while carried <= self.bytes_max:
+                ready = select.select([near, far], [], [], WAIT)[0]
+                piece = ready[0].recv(4096) if ready else b""
+                if not piece:
+                    return
+                (far if ready[0] is near else near).sendall(piece)
+                carried += len(piece)
+            self.cut.set()
+
+
+class Joining(MembershipTest):
+    def test_a_server_that_is_removed_before_it_has_caught_up_stays_out(self):
+        cluster = self.cluster(size=2)
+        joining = cluster.members.pop()
+        cluster.start_all()
+        self.until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
+        cluster.members.append(joining)
+        behind = free_ports(1)[0]
+        link = NarrowLink(joining.peers, behind, bytes_max=256 << 10)  # n2 never gets that entry
+        self.addCleanup(link.close)
+        keeps_its_leader = ("--heartbeat", "30s", "--election", "30s")
+        server = cluster.start("n2", "--peer-listen", f"127.0.0.1:{behind}", *keeps_its_leader)
+        self.assertTrue(link.cut.wait(WAIT))
+        self.change(cluster, "remove", "n2")
+        server.wait_line("was removed from the cluster")
+        self.assertEqual(sorted(self.members(cluster)), ["n1"])
 
 
 if __name__ == "__main__":
