@@ -15,7 +15,7 @@ enum class BootstrapState : std::uint8_t {
   none,     ///< not begun
   joining,  ///< it asks an existing cluster to add it, and is to become a voter there
   pending,  ///< the log may have its first entry, but not every server has confirmed
-  done,     ///< this server is a member of a cluster
+  done,     ///< this server is a member of a cluster and has persisted a configuration
 };
 
 /// Names the server that a data directory belongs to. The incarnation is a random number, drawn

@@ -32,6 +32,7 @@ void Promotion::check() {
   const Configuration& members = status.latest_configuration.configuration;
   const Server* const listed = members.find(goal_.id);
   if (listed != nullptr && *listed == wanted(*listed)) {
+    if (status.durable_index < status.latest_configuration.index) return check_later();
     Fn<void()> done = std::exchange(done_, {});
     return done();
   }

@@ -31,8 +31,8 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
         goal_(std::move(goal)),
         logger_(std::move(logger)) {}
 
-  /// `done` runs once, on the loop, when the configuration of this server lists it as the goal
-  /// says. Without a call if that configuration drops it meanwhile.
+  /// `done` runs once, on the loop, when this server has persisted a configuration that lists it as
+  /// the goal says. Without a call if that configuration drops it meanwhile.
   void start(Fn<void()> done);
   void stop();  ///< `done` will not run
   bool running() const { return static_cast<bool>(done_); }

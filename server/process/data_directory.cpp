@@ -42,7 +42,13 @@ Result<void> DataDirectory::identify(const Settings& settings, std::uint64_t new
   is_fresh_ = !has_state;
   if (found) {
     identity_ = *found;
-    return check_owner(identity_, settings);
+    PROA_TRY(check_owner(identity_, settings));
+    // `done` is persisted after the state, so no crash leaves it alone.
+    if (has_state || identity_.bootstrap != BootstrapState::done) return {};
+    return refused(Errc::corrupt, "the data directory " + path_ + " belongs to the member " +
+                                      identity_.id().value +
+                                      " but has no log, term or snapshot, so this server could " +
+                                      "vote twice and lose acknowledged writes" + kDamageAdvice);
   }
   if (has_state) {
     return refused(Errc::corrupt, "the data directory " + path_ +

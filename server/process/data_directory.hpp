@@ -15,7 +15,8 @@ class DataDirectory final : public BootstrapStore {
  public:
   /// Locks the directory. Creates the identity, with `new_incarnation`, if the directory is new.
   /// Changes nothing in it on an error. Blocking. Errors: those of open_storage and load_identity;
-  /// invalid_config, it belongs to another server.
+  /// invalid_config, it belongs to another server; corrupt, it has only the identity of a member
+  /// or only its state.
   static Result<std::shared_ptr<DataDirectory>> open(const Settings& settings,
                                                      std::uint64_t new_incarnation);
 

@@ -278,23 +278,27 @@ void ServerProcess::on_configuration() {
 
 /// Asks the leader to list this server with a vote, if it has just joined, or with its new address.
 /// A server that an operator demoted stays a nonvoter, and one that was removed stays out.
+/// Marks a new server as a member, also one that an operator added: see DataDirectory::open.
 void ServerProcess::correct_membership(const Configuration& members) {
   if (promotion_ != nullptr && promotion_->running()) return;
+  const bool is_new = data_->identity().bootstrap != BootstrapState::done;
   const bool joins = data_->identity().bootstrap == BootstrapState::joining;
   const Promotion::Goal goal{
       .id = data_->identity().id(), .address = peer_port_->local_address(), .wants_vote = joins};
   const Server* const listed = members.find(goal.id);
   if (listed == nullptr && was_member_) return;
   const bool has_moved = listed != nullptr && listed->address != goal.address;
-  if (!joins && !has_moved) return;
+  if (!is_new && !has_moved) return;
   promotion_ = std::make_shared<Promotion>(runtime_, *raft_, calls_to_members(), goal, logger_);
-  promotion_->start([this, joins] {
-    if (!joins) return logger_->log(LogLevel::info, "the cluster knows the new address");
-    logger_->log(LogLevel::info, "this server has caught up and is a voter");
+  promotion_->start([this, is_new, joins, has_moved] {
+    if (has_moved) logger_->log(LogLevel::info, "the cluster knows the new address");
+    if (!is_new) return;
     if (auto stored = data_->persist_done(); !stored) {
       logger_->log(LogLevel::error,
-                   "cannot persist that this server is a voter: " + stored.error().detail);
+                   "cannot persist that this server is a member: " + stored.error().detail);
     }
+    logger_->log(LogLevel::info, joins ? "this server has caught up and is a voter"
+                                       : "this server has caught up and is a member");
   });
 }
 

@@ -7,6 +7,7 @@
 import contextlib
 import json
 import select
+import shutil
 import socket
 import sys
 import threading
@@ -14,7 +15,7 @@ import time
 import unittest
 
 import program_test
-from program_test import OK, ProgramTest
+from program_test import FAILED, OK, ProgramTest
 from servers import WAIT, RedisError, free_ports
 
 
@@ -126,6 +127,37 @@ class Joining(MembershipTest):
         self.change(cluster, "remove", "n2")
         server.wait_line("was removed from the cluster")
         self.assertEqual(sorted(self.members(cluster)), ["n1"])
+
+
+class LostState(MembershipTest):
+    """The file `identity` is left, but log, term, vote and snapshots are gone."""
+
+    def refuses_without_its_state(self, cluster, name):
+        self.assertEqual(cluster.stop(name), OK)
+        data = cluster.member(name).data
+        for directory in ("log", "snapshots"):
+            shutil.rmtree(data / directory)
+        (data / "stable").unlink()
+        identity = (data / "identity").read_bytes()
+        for _ in range(2):  # the first start creates empty stores
+            self.refused(cluster.command(name), FAILED, str(data), "no log, term or snapshot",
+                         "hint: replace this server")
+        self.assertEqual((data / "identity").read_bytes(), identity)
+
+    def test_a_single_server_founds_no_empty_cluster(self):
+        self.refuses_without_its_state(self.with_a_key(size=1), "n1")
+
+    def test_a_founding_member_does_not_start(self):
+        self.refuses_without_its_state(self.with_a_key(), "n3")
+
+    def test_a_server_that_replaced_another_does_not_start(self):
+        cluster = self.with_a_key()
+        cluster.kill("n3")
+        shutil.rmtree(cluster.member("n3").data)
+        cluster.start("n3").wait_line("waiting for the cluster to add")
+        self.change(cluster, "add", f"127.0.0.1:{cluster.member('n3').peers}")
+        cluster.running["n3"].wait_line("this server has caught up")
+        self.refuses_without_its_state(cluster, "n3")
 
 
 if __name__ == "__main__":
