@@ -26,7 +26,16 @@ class ImageSnapshot final : public Fsm::Snapshot {
   std::optional<UnixTime> log_time_;
 };
 
-Refusal failed(const Error& error) { return {"ERR this server has stopped: " + error.detail}; }
+Refusal query_failed(const Error& error) {
+  return {"CLUSTERDOWN not executed: this server has stopped: " + error.detail};
+}
+
+/// The command is committed, so newer servers execute it.
+Refusal command_failed(const Error& error) {
+  return {
+      "TIMEOUT outcome unknown: the write may or may not have happened: this server has stopped: " +
+      error.detail};
+}
 
 bool is_version_2(ByteView command) {
   return static_cast<std::uint8_t>(command.front()) >= kCommandVersion2;
@@ -35,22 +44,24 @@ bool is_version_2(ByteView command) {
 }  // namespace
 
 void Store::apply(std::span<const Committed> batch, Responses& responses) {
-  state_.with([&](State& state) {
+  std::optional<Error> failure = state_.with([&](State& state) {
     for (std::size_t position = 0; position < batch.size(); ++position) {
       Reply reply = apply_one(state, batch[position]);
       if (responses.wanted(position)) responses.set(position, std::move(reply));
     }
+    return state.failure;
   });
+  if (failure && stopped_) std::exchange(stopped_, {})(*std::move(failure));
 }
 
 Reply Store::apply_one(State& state, const Committed& entry) {
-  if (state.failure) return failed(*state.failure);
+  if (state.failure) return command_failed(*state.failure);
   auto command = decode_command(entry.command);
   if (!command && command.error().code == Errc::unsupported_protocol) {
     command.error().detail =
         "entry " + to_string(entry.index) + " of the log is " + command.error().detail;
     state.failure = std::move(command).error();
-    return failed(*state.failure);
+    return command_failed(*state.failure);
   }
   if (!command) return Refusal{"ERR the command cannot be decoded: " + command.error().detail};
   if (state.time || is_version_2(entry.command)) {
@@ -82,7 +93,7 @@ Result<void> Store::restore(ByteSource& source) {
 
 Reply Store::answer(const Query& query) const {
   return state_.with([&](const State& state) -> Reply {
-    if (state.failure) return failed(*state.failure);
+    if (state.failure) return query_failed(*state.failure);
     const UnixTime now = state.log_time();
     return reply_of(TableReader{state.table, now, now, ++state.answers}.answer(query));
   });
@@ -90,7 +101,7 @@ Reply Store::answer(const Query& query) const {
 
 std::optional<Reply> Store::answer(const Query& query, WallTime now) const {
   return state_.with([&](const State& state) -> std::optional<Reply> {
-    if (state.failure) return failed(*state.failure);
+    if (state.failure) return query_failed(*state.failure);
     TableReader reader{state.table, state.log_time(), unix_time(now), ++state.answers};
     StepReply reply = reader.answer(query);
     if (reader.needs_entry()) return std::nullopt;

@@ -2,12 +2,14 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "kv/command.hpp"
 #include "kv/detail/table.hpp"
 #include "kv/query.hpp"
 #include "kv/reply.hpp"
 #include "kv/unix_time.hpp"
+#include "proa/base/fn.hpp"
 #include "proa/base/guarded.hpp"
 #include "proa/port/fsm.hpp"
 
@@ -27,6 +29,10 @@ namespace proa::kv {
 /// Threads: as Fsm; all const functions: any.
 class Store final : public Fsm {
  public:
+  Store() = default;
+  /// `stopped` runs once, inside apply, with failure(). The server must then stop.
+  explicit Store(Fn<void(Error)> stopped) : stopped_(std::move(stopped)) {}
+
   void apply(std::span<const Committed> batch, Responses& responses) override;
   /// Copies no keys, see Table.
   Result<std::unique_ptr<Snapshot>> snapshot() override;
@@ -63,6 +69,7 @@ class Store final : public Fsm {
   static Reply apply_one(State& state, const Committed& entry);
 
   Guarded<State> state_;
+  Fn<void(Error)> stopped_ = {};
 };
 
 }  // namespace proa::kv

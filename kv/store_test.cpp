@@ -199,6 +199,24 @@ TEST(Store, StopsAtACommandOfANewerVersion) {
   EXPECT_FALSE(store.snapshot());
 }
 
+// The commands are committed. `ERR` would tell a client that they were not executed.
+TEST(Store, ReportsItsStopOnceAndLeavesTheOutcomeOfLaterCommandsOpen) {
+  std::vector<Error> reasons;
+  Store store{[&](Error why) { reasons.push_back(std::move(why)); }};
+  apply(store, set("k", "v"));
+  EXPECT_TRUE(reasons.empty());
+  const Committed entry{.index = LogIndex{7}, .command = view_of("\x7f")};
+  AllWanted responses{1};
+  store.apply({&entry, 1}, responses);
+
+  EXPECT_THAT(std::get<Refusal>(apply(store, set("k", "w"))).text,
+              testing::StartsWith("TIMEOUT outcome unknown"));
+  EXPECT_THAT(std::get<Refusal>(ask(store, QueryKind::value, {"k"})).text,
+              testing::StartsWith("CLUSTERDOWN not executed"));
+  ASSERT_EQ(reasons.size(), 1U);
+  EXPECT_THAT(reasons.front().detail, HasSubstr("entry 7"));
+}
+
 TEST(Store, RefusesADamagedCommandAndRunsTheNextOne) {
   Store store;
   const Committed entry{.index = LogIndex{1}, .command = view_of(std::string_view{"\1\0\0", 3})};

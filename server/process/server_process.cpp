@@ -216,15 +216,18 @@ Result<void> ServerProcess::bootstrap(ClusterBootstrap::Done done) {
 Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   PROA_TRY(const Config config, raft_config());
   const Storage& storage = data_->storage();
-  store_ = std::make_shared<kv::Store>();
+  const auto on_failure = std::make_shared<Fn<void(Error)>>(std::move(failed));
+  store_ = std::make_shared<kv::Store>([runtime = runtime_, on_failure](Error why) {
+    runtime->loop().post([on_failure, why = std::move(why)] { (*on_failure)(why); });
+  });
   const std::shared_ptr<CallPort> calls = calls_->port();
   auto transport = std::make_shared<NetTransport>(
       runtime_, peers_->raft(),
       NetOptions{.local_id = config.local_id, .logger = logger_, .calls = calls});
   PROA_TRY(raft_, Raft::create(config, store_, storage.logs, storage.stable, storage.snapshots,
                                std::move(transport)));
-  raft_->stopped().then([failed = std::move(failed)](Result<Error> why) mutable {
-    if (why) failed(std::move(*why));
+  raft_->stopped().then([on_failure](Result<Error> why) {
+    if (why) (*on_failure)(std::move(*why));
   });
   Result<void> started;
   on_loop(*runtime_, [this, &started] {

@@ -37,7 +37,8 @@ class ServerProcess {
   /// Bootstraps or joins a cluster (ClusterBootstrap). `done` runs on the loop.
   Result<void> bootstrap(ClusterBootstrap::Done done);
   /// Starts Raft. From then on clients are served. `failed` runs on the loop if the node stops by
-  /// itself, usually after a disk error.
+  /// itself, usually after a disk error, and if the store meets a command of a newer version. Then
+  /// call stop().
   Result<void> run(Fn<void(Error)> failed);
   /// Answers open commands and hands leadership over. Then `stopped` runs, on the loop. Clients
   /// that do not read their answers within `clients_limit` lose them.

@@ -25,6 +25,10 @@ if(TARGET proa)
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/membership_test.py
                    $<TARGET_FILE:proa>)
   set_tests_properties(program.Membership PROPERTIES TIMEOUT 300)
+  add_test(NAME program.NewerCommand
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/newer_command_test.py
+                   $<TARGET_FILE:proa>)
+  set_tests_properties(program.NewerCommand PROPERTIES TIMEOUT 300)
   foreach(suite AlertRules Dashboard)
     add_test(NAME program.${suite}
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/alerts_test.py
