@@ -36,5 +36,13 @@ TEST(MembershipNote, ShowsTheMembersIfTheListDiffers) {
   EXPECT_THAT(membership_note({{kSelf}}, kSelf, kList), HasSubstr("the members are n1=h1:1,"));
 }
 
+TEST(MembershipNote, WarnsIfTheListHasOnlyThisServerOfSeveral) {
+  const std::vector<ListedServer> alone{{"n1", {"h1:1"}}};
+  EXPECT_EQ(membership_note({{kSelf}}, kSelf, alone), "");
+  const std::string note = membership_note({{kSelf, kOther}}, kSelf, alone);
+  EXPECT_THAT(note, HasSubstr("would found a second cluster"));
+  EXPECT_THAT(note, HasSubstr("change --cluster to n1=h1:1,n2=h2:1"));
+}
+
 }  // namespace
 }  // namespace proa::server

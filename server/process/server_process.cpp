@@ -269,6 +269,7 @@ void ServerProcess::on_configuration() {
   // Empty until Raft has ended its first turn, or until a leader adds this server.
   std::vector<ListedServer> list;
   if (!members.empty()) std::swap(list, unchecked_list_);
+  if (settings_.cluster.size() == 1) list = settings_.cluster;  // matters once the cluster grows
   addresses_->set_members(members);
   const Server self{.id = data_->identity().id(), .address = peer_port_->local_address()};
   was_member_ = was_member_ || members.is_member(self.id);

@@ -160,6 +160,24 @@ class LostState(MembershipTest):
         self.refuses_without_its_state(cluster, "n3")
 
 
+class ListOfOne(MembershipTest):
+    def test_the_first_server_of_a_grown_cluster_asks_for_a_longer_list_and_is_replaced_with_it(self):
+        cluster = self.cluster()
+        later = [cluster.members.pop(), cluster.members.pop()]
+        cluster.start_all()
+        self.until_answered(cluster.client("n1"), "SET", "k", "v")
+        for member in later:
+            cluster.members.append(member)
+            cluster.start(member.name).wait_line("is a voter")
+        cluster.running["n1"].wait_line("would found a second cluster")
+        cluster.kill("n1")
+        shutil.rmtree(cluster.member("n1").data)
+        cluster.start("n1").wait_line("waiting for the cluster to add")  # now with all three
+        cluster.members.reverse()  # commands ask a member first
+        self.change(cluster, "add", f"127.0.0.1:{cluster.member('n1').peers}")
+        self.assertEqual(self.until_answered(cluster.client("n1"), "GET", "k"), "v")
+
+
 if __name__ == "__main__":
     program_test.PROGRAM = sys.argv.pop(1)
     unittest.main(verbosity=2)
