@@ -26,8 +26,14 @@ std::string membership_note(const Configuration& members, const Server& self,
            address;
   }
   if (own->address != self.address) {
-    return "this server is at " + address + ", but the cluster knows it as " + own->address.value +
-           ". It asks the leader to change that; if this lasts, run: proa member add " + address;
+    const std::string moved = "this server is at " + address + ", but the cluster knows it as " +
+                              own->address.value + ". It asks the leader to change that";
+    const auto holder = std::ranges::find(members.servers, self.address, &Server::address);
+    if (holder == members.servers.end())
+      return moved + "; if this lasts, run: proa member add " + address;
+    return moved + ", which fails while " + holder->id.value +
+           " is listed with this address; if this lasts, first start each server that moved at an "
+           "address that no member has, such as another port";
   }
   const std::vector<ListedServer> current = list_of(members);
   if (list.empty() || std::ranges::is_permutation(list, current)) return {};

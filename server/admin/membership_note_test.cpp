@@ -32,6 +32,15 @@ TEST(MembershipNote, NamesBothAddressesOfAServerThatMoved) {
   EXPECT_THAT(note, HasSubstr("proa member add h9:1"));
 }
 
+// `proa member add` would be refused: two members cannot have one address.
+TEST(MembershipNote, AdvisesAnUnusedAddressIfAnotherMemberHasTheNewOne) {
+  Server moved = kSelf;
+  moved.address = kOther.address;
+  const std::string note = membership_note({{kSelf, kOther}}, moved, kList);
+  EXPECT_THAT(note, HasSubstr("n2#2 is listed with this address"));
+  EXPECT_THAT(note, HasSubstr("an address that no member has"));
+}
+
 TEST(MembershipNote, ShowsTheMembersIfTheListDiffers) {
   EXPECT_THAT(membership_note({{kSelf}}, kSelf, kList), HasSubstr("the members are n1=h1:1,"));
 }

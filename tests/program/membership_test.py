@@ -178,6 +178,29 @@ class ListOfOne(MembershipTest):
         self.assertEqual(self.until_answered(cluster.client("n1"), "GET", "k"), "v")
 
 
+class ExchangedAddresses(MembershipTest):
+    def restart_at(self, cluster, ports):
+        for member, port in zip(cluster.members, ports):
+            self.assertEqual(cluster.stop(member.name), OK)
+            self.move(cluster, member.name, port)
+        for member in cluster.members:
+            cluster.start(member.name)
+
+    def test_servers_exchange_their_addresses_by_way_of_unused_ones(self):
+        cluster = self.with_a_key()
+        first, second, third = (member.peers for member in cluster.members)
+        exchanged = [second, third, first]
+        self.restart_at(cluster, exchanged)
+        cluster.running["n1"].wait_line("an address that no member has")
+        for ports in (free_ports(3), exchanged):
+            self.restart_at(cluster, ports)
+            for server in cluster.running.values():
+                server.wait_line("knows the new address")
+            self.until_answered(cluster.client("n1"), "SET", "other", "w")
+        self.assertEqual([port for _, port in self.members(cluster).values()], exchanged)
+        self.assertEqual(self.until_answered(cluster.client("n2"), "GET", "k"), "v")
+
+
 if __name__ == "__main__":
     program_test.PROGRAM = sys.argv.pop(1)
     unittest.main(verbosity=2)
