@@ -55,9 +55,10 @@ class Process:
     def wait_line(self, text: str, limit: float = WAIT) -> str:
         """The next line, of either stream, that contains the text."""
         ended = 0
+        deadline = time.monotonic() + limit
         while ended < 2:
             try:
-                _, line = self._arrivals.get(timeout=limit)
+                _, line = self._arrivals.get(timeout=max(0.0, deadline - time.monotonic()))
             except queue.Empty:
                 raise AssertionError(f"no line with {text!r} in {limit} s:\n{self.output()}") from None
             if line is None:
