@@ -10,17 +10,27 @@ import select
 import shutil
 import socket
 import sys
+import tempfile
 import threading
 import time
 import unittest
+from typing import Any
 
-import program_test
-from program_test import FAILED, OK, ProgramTest
-from servers import WAIT, RedisError, free_ports
+from servers import WAIT, Client, Cluster, RedisError, free_ports
+
+PROGRAM = ""
+OK = 0
 
 
-class MembershipTest(ProgramTest):
-    def until_answered(self, client, *words):
+class MembershipTest(unittest.TestCase):
+    def cluster(self, size: int = 3) -> Cluster:
+        directory = tempfile.TemporaryDirectory(prefix="proa-test-")
+        self.addCleanup(directory.cleanup)
+        cluster = Cluster(PROGRAM, directory.name, size)
+        self.addCleanup(cluster.close)
+        return cluster
+
+    def until_answered(self, client: Client, *words: str) -> Any:
         deadline = time.monotonic() + WAIT
         while True:
             try:
@@ -28,7 +38,7 @@ class MembershipTest(ProgramTest):
             except RedisError as error:
                 self.assertLess(time.monotonic(), deadline, error)
 
-    def with_a_key(self, size=3):
+    def with_a_key(self, size: int = 3) -> Cluster:
         cluster = self.cluster(size)
         cluster.start_all()
         self.until_answered(cluster.client("n1"), "SET", "k", "v")
@@ -36,13 +46,13 @@ class MembershipTest(ProgramTest):
             self.assertEqual(self.until_answered(cluster.client(member.name), "GET", "k"), "v")
         return cluster
 
-    def change(self, cluster, *words):
+    def change(self, cluster: Cluster, *words: str) -> None:
         cluster.wait_leader()
         done = cluster.run("member", *words)
         self.assertEqual(done.returncode, OK, done.stderr)
 
     @staticmethod
-    def members(cluster):
+    def members(cluster: Cluster) -> dict[str, tuple[str, int]]:
         """The suffrage and the port of each member, by its name."""
         cluster.wait_leader()
         listed = json.loads(cluster.run("member", "list", "--json").stdout)["members"]
@@ -50,13 +60,13 @@ class MembershipTest(ProgramTest):
                 for member in listed}
 
     @staticmethod
-    def move(cluster, name, port):
+    def move(cluster: Cluster, name: str, port: int) -> None:
         cluster.members = [member._replace(peers=port) if member.name == name else member
                            for member in cluster.members]
 
 
 class MovedWhileDown(MembershipTest):
-    def restart_elsewhere_after(self, change):
+    def restart_elsewhere_after(self, change: str) -> Cluster:
         cluster = self.with_a_key()
         self.assertEqual(cluster.stop("n3"), OK)
         self.change(cluster, change, "n3")
@@ -64,7 +74,7 @@ class MovedWhileDown(MembershipTest):
         cluster.start("n3")
         return cluster
 
-    def test_a_removed_server_stays_out_until_it_is_added(self):
+    def test_a_removed_server_stays_out_until_it_is_added(self) -> None:
         cluster = self.restart_elsewhere_after("remove")
         cluster.running["n3"].wait_line("was removed from the cluster")
         self.assertEqual(sorted(self.members(cluster)), ["n1", "n2"])
@@ -73,7 +83,7 @@ class MovedWhileDown(MembershipTest):
         cluster.running["n3"].wait_line("knows the new address")
         self.assertEqual(self.members(cluster)["n3"], ("Nonvoter", port))
 
-    def test_a_demoted_server_gets_its_new_address_and_no_vote(self):
+    def test_a_demoted_server_gets_its_new_address_and_no_vote(self) -> None:
         cluster = self.restart_elsewhere_after("demote")
         cluster.running["n3"].wait_line("knows the new address")
         self.assertEqual(self.members(cluster)["n3"], ("Nonvoter", cluster.member("n3").peers))
@@ -82,23 +92,23 @@ class MovedWhileDown(MembershipTest):
 class NarrowLink:
     """Passes connections on to a port, but ends each one that carries more than `bytes_max`."""
 
-    def __init__(self, port, to, bytes_max):
+    def __init__(self, port: int, to: int, bytes_max: int) -> None:
         self.listener = socket.create_server(("127.0.0.1", port))
         self.to = to
         self.bytes_max = bytes_max
         self.cut = threading.Event()
         threading.Thread(target=self.accept, daemon=True).start()
 
-    def close(self):
+    def close(self) -> None:
         self.listener.shutdown(socket.SHUT_RDWR)
         self.listener.close()
 
-    def accept(self):
+    def accept(self) -> None:
         with contextlib.suppress(OSError):
             while True:
                 threading.Thread(target=self.carry, args=(self.listener.accept()[0],), daemon=True).start()
 
-    def carry(self, near):
+    def carry(self, near: socket.socket) -> None:
         with contextlib.suppress(OSError), near, socket.create_connection(("127.0.0.1", self.to)) as far:
             carried = 0
             while carried <= self.bytes_max:
@@ -112,7 +122,7 @@ class NarrowLink:
 
 
 class Joining(MembershipTest):
-    def test_a_server_that_is_removed_before_it_has_caught_up_stays_out(self):
+    def test_a_server_that_is_removed_before_it_has_caught_up_stays_out(self) -> None:
         cluster = self.cluster(size=2)
         joining = cluster.members.pop()
         cluster.start_all()
@@ -132,7 +142,7 @@ class Joining(MembershipTest):
 class LostState(MembershipTest):
     """The file `identity` is left, but log, term, vote and snapshots are gone."""
 
-    def refuses_without_its_state(self, cluster, name):
+    def refuses_without_its_state(self, cluster: Cluster, name: str) -> None:
         self.assertEqual(cluster.stop(name), OK)
         data = cluster.member(name).data
         for directory in ("log", "snapshots"):
@@ -140,17 +150,20 @@ class LostState(MembershipTest):
         (data / "stable").unlink()
         identity = (data / "identity").read_bytes()
         for _ in range(2):  # the first start creates empty stores
-            self.refused(cluster.command(name), FAILED, str(data), "no log, term or snapshot",
-                         "hint: replace this server")
+            server = cluster.start(name)
+            self.assertEqual(server.wait_exit(), 1, server.output())
+            cluster.kill(name)
+            for text in (str(data), "no log, term or snapshot", "hint: replace this server"):
+                self.assertIn(text, server.output())
         self.assertEqual((data / "identity").read_bytes(), identity)
 
-    def test_a_single_server_founds_no_empty_cluster(self):
+    def test_a_single_server_founds_no_empty_cluster(self) -> None:
         self.refuses_without_its_state(self.with_a_key(size=1), "n1")
 
-    def test_a_founding_member_does_not_start(self):
+    def test_a_founding_member_does_not_start(self) -> None:
         self.refuses_without_its_state(self.with_a_key(), "n3")
 
-    def test_a_server_that_replaced_another_does_not_start(self):
+    def test_a_server_that_replaced_another_does_not_start(self) -> None:
         cluster = self.with_a_key()
         cluster.kill("n3")
         shutil.rmtree(cluster.member("n3").data)
@@ -161,7 +174,7 @@ class LostState(MembershipTest):
 
 
 class ListOfOne(MembershipTest):
-    def test_the_first_server_of_a_grown_cluster_asks_for_a_longer_list_and_is_replaced_with_it(self):
+    def test_the_first_server_of_a_grown_cluster_asks_for_a_longer_list_and_is_replaced_with_it(self) -> None:
         cluster = self.cluster()
         later = [cluster.members.pop(), cluster.members.pop()]
         cluster.start_all()
@@ -179,14 +192,14 @@ class ListOfOne(MembershipTest):
 
 
 class ExchangedAddresses(MembershipTest):
-    def restart_at(self, cluster, ports):
+    def restart_at(self, cluster: Cluster, ports: list[int]) -> None:
         for member, port in zip(cluster.members, ports):
             self.assertEqual(cluster.stop(member.name), OK)
             self.move(cluster, member.name, port)
         for member in cluster.members:
             cluster.start(member.name)
 
-    def test_servers_exchange_their_addresses_by_way_of_unused_ones(self):
+    def test_servers_exchange_their_addresses_by_way_of_unused_ones(self) -> None:
         cluster = self.with_a_key()
         first, second, third = (member.peers for member in cluster.members)
         exchanged = [second, third, first]
@@ -202,5 +215,5 @@ class ExchangedAddresses(MembershipTest):
 
 
 if __name__ == "__main__":
-    program_test.PROGRAM = sys.argv.pop(1)
+    PROGRAM = sys.argv.pop(1)
     unittest.main(verbosity=2)

@@ -8,20 +8,20 @@ import json
 import socket
 import struct
 import sys
+import tempfile
 import unittest
 
-import program_test
-from program_test import FAILED, ProgramTest
-from servers import WAIT
+from servers import WAIT, Cluster
 
+PROGRAM = ""
 REQUEST, PROPOSE, COMMAND = 1, 64, 0
 
 
-def sized(content):
+def sized(content: bytes) -> bytes:
     return struct.pack(">I", len(content)) + content
 
 
-def proposal(member, term, command):
+def proposal(member: bytes, term: int, command: bytes) -> bytes:
     """The hello and the call with which a follower has the leader append a command, see
     proa/transport/call_frames.hpp and proa/node/detail/forwarded_calls.hpp."""
     hello = struct.pack(">Q", 0) + sized(b"") + sized(b"")
@@ -30,23 +30,30 @@ def proposal(member, term, command):
             sized(struct.pack(">BBHQ", REQUEST, PROPOSE, 0, 1) + body))
 
 
-class NewerCommand(ProgramTest):
-    def test_it_stops_the_server_also_at_the_next_start(self):
-        cluster = self.cluster(size=1)
+class NewerCommand(unittest.TestCase):
+    def test_it_stops_the_server_also_at_the_next_start(self) -> None:
+        directory = tempfile.TemporaryDirectory(prefix="proa-test-")
+        self.addCleanup(directory.cleanup)
+        cluster = Cluster(PROGRAM, directory.name, size=1)
+        self.addCleanup(cluster.close)
         cluster.start_all()
-        server = cluster.running["n1"]
-        server.wait_line("now Leader")
+        cluster.running["n1"].wait_line("now Leader")
         self.assertEqual(cluster.client("n1")("SET", "k", "v"), "OK")
         leader = json.loads(cluster.run("leader", "show", "--json").stdout)
         with socket.create_connection(("127.0.0.1", cluster.member("n1").peers), timeout=WAIT) as follower:
             follower.sendall(proposal(leader["id"].encode(), leader["term"], b"\x7f"))
-            self.assertEqual(server.wait_exit(), FAILED, server.output())
-        said = ("version 127 of its encoding", "install that version here too")
-        for text in said:
+            self.stops_with_the_reason(cluster)
+        cluster.start("n1")
+        self.stops_with_the_reason(cluster)
+
+    def stops_with_the_reason(self, cluster: Cluster) -> None:
+        server = cluster.running["n1"]
+        self.assertEqual(server.wait_exit(), 1, server.output())
+        cluster.kill("n1")
+        for text in ("error: ", "version 127 of its encoding", "install that version here too"):
             self.assertIn(text, server.output())
-        self.refused(cluster.command("n1"), FAILED, *said)
 
 
 if __name__ == "__main__":
-    program_test.PROGRAM = sys.argv.pop(1)
+    PROGRAM = sys.argv.pop(1)
     unittest.main(verbosity=2)

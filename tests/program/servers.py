@@ -21,7 +21,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import IO, Any, NamedTuple
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from ports import free_port_block, free_ports  # noqa: E402, F401
+from ports import free_port_block  # noqa: E402, F401
+from ports import free_ports as free_ports  # noqa: E402
 
 WAIT = 60.0
 
