@@ -57,6 +57,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   struct PendingReads {
     std::vector<Read> batch = {};
     Instant deadline = {};
+    std::optional<WallTime> time = {};  ///< of the leader, once the reads wait for an ExpireCommand
   };
   explicit RaftReplica(RaftReplicaParts parts) : parts_(std::move(parts)) {}
   void start();

@@ -59,6 +59,9 @@ void RaftReplica::read_once_applied(LogIndex index, WallTime now, PendingReads r
 }
 
 void RaftReplica::answer_from_store(PendingReads reads, WallTime now) {
+  // The log has reached the time of the first attempt. By a later time further keys may have
+  // expired, and so on without end. Both times lie between the request and its reply.
+  if (reads.time && kv::unix_time(*reads.time) < kv::unix_time(now)) now = *reads.time;
   auto next = reads.batch.begin();
   for (; next != reads.batch.end(); ++next) {
     std::optional<kv::Reply> reply = parts_.store->answer(next->query, now);
@@ -66,7 +69,14 @@ void RaftReplica::answer_from_store(PendingReads reads, WallTime now) {
     next->done(*std::move(reply));
   }
   reads.batch.erase(reads.batch.begin(), next);
-  if (!reads.batch.empty()) read_once_expired(std::move(reads));
+  if (reads.batch.empty()) return;
+  if (reads.time && parts_.runtime->now() >= reads.deadline) {
+    return fail_all(reads.batch, refusal(Errc::deadline,
+                                         "the time of the log stays behind the clock of the "
+                                         "leader; check whether that clock steps back"));
+  }
+  reads.time = now;
+  read_once_expired(std::move(reads));
 }
 
 /// A key that the first query reads has expired by the clock. Other servers must not show it any

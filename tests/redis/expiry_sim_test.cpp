@@ -88,6 +88,39 @@ TEST(ExpiringKeys, AreRemovedFromEveryServerWithoutARead) {
   EXPECT_EQ(servers.cluster.raft(0)->status().last_log.index, last) << "nothing is due";
 }
 
+TEST(ExpiringKeys, DoNotDelayAReadOfAllKeys) {
+  Servers servers{6, {0s, 1h, -1h}};
+  const std::size_t leader = servers.cluster.leader().value();
+  // A round takes several milliseconds, and in each of them a key expires.
+  servers.cluster.set_network({.delay_min = 2ms, .delay_max = 3ms});
+  constexpr std::size_t kKeys = 1500;
+  std::vector<std::string> numbers;
+  numbers.reserve(kKeys);
+  std::vector<SimClient::Arguments> sets;
+  for (std::size_t key = 0; key < kKeys; ++key) {
+    const std::string& number = numbers.emplace_back(std::to_string(key + 1));
+    sets.push_back({"SET", number, "v", "PX", number});
+  }
+  servers.client->ask_all(servers.cluster.client_address(leader), sets, 20s,
+                          [](const std::optional<ClientReply>& reply) { EXPECT_EQ(reply, kOk); });
+  while (servers.client->busy() && servers.cluster.step()) {
+  }
+
+  for (std::size_t at = 0; at < 3; ++at) {
+    for (const SimClient::Arguments& read :
+         {SimClient::Arguments{"KEYS", "*"}, {"SCAN", "0", "COUNT", "10000"}}) {
+      const Instant asked = servers.cluster.scheduler().now();
+      const ClientReply reply = servers.ask(at, read).value();
+      ASSERT_LT((servers.cluster.scheduler().now() - asked) / 1ms, 100) << read.front();
+      ASSERT_EQ(reply.type, ReplyType::array);
+      const std::size_t found =
+          (read.front() == "KEYS" ? reply : reply.elements[1]).elements.size();
+      EXPECT_GT(found, 0U);
+      EXPECT_LT(found, kKeys);
+    }
+  }
+}
+
 // A client writes each number to `later` and then to `first`, which soon expires. So who reads
 // `first` and then `later` in one pipeline finds no smaller number there.
 TEST(ExpiringKeys, KeepTheOrderOfReadsInAPipeline) {
