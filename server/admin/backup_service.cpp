@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "kv/store.hpp"
 #include "proa/base/checksum.hpp"
 #include "proa/transport/call_codec.hpp"
 
@@ -51,6 +52,20 @@ class PiecesSource final : public ByteSource {
   std::size_t at_ = 0;
   std::size_t offset_ = 0;
 };
+
+/// Restores the state into a store of its own. Blocking.
+Result<void> check_state(std::vector<SharedBytes> pieces) {
+  PiecesSource source{std::move(pieces)};
+  const Result<void> read = kv::Store{}.restore(source);
+  if (read) return {};
+  const Error& why = read.error();
+  const bool is_newer = why.code == Errc::unsupported_protocol;
+  return refused(is_newer ? Errc::unsupported_by_leader : Errc::corrupt,
+                 "the leader cannot read the backup, and no data has changed: " +
+                     why.detail.substr(0, why.detail.find("; ")) +
+                     (is_newer ? "; update all servers to the version that wrote the backup"
+                               : "; take another backup file"));
+}
 
 }  // namespace
 
@@ -182,7 +197,25 @@ void BackupService::add_to_upload(const SharedBytes& body, CallRespond respond) 
     return respond(SharedBytes{});
   }
   runtime_->cancel_timer(upload_timer_);
-  Upload whole = std::exchange(upload_, {});
+  check_and_restore(std::exchange(upload_, {}), std::move(respond));
+}
+
+// Raft replaces the log before the store reads the state, so a refusal by the store comes too late.
+void BackupService::check_and_restore(Upload whole, CallRespond respond) {
+  lane_->post([weak = weak_from_this(), runtime = runtime_, whole = std::move(whole),
+               respond = std::move(respond)]() mutable {
+    Result<void> checked = check_state(whole.pieces);
+    runtime->loop().post([weak, checked = std::move(checked), whole = std::move(whole),
+                          respond = std::move(respond)]() mutable {
+      if (!checked) return respond(fail(std::move(checked).error()));
+      const auto self = weak.lock();
+      if (self == nullptr) return respond(refused(Errc::shutdown, "this server stops"));
+      self->restore(std::move(whole), std::move(respond));
+    });
+  });
+}
+
+void BackupService::restore(Upload whole, CallRespond respond) {
   raft_.restore(std::move(whole.meta), std::make_unique<PiecesSource>(std::move(whole.pieces)))
       .then([respond = std::move(respond)](Result<void> done) mutable {
         if (!done) return respond(fail(std::move(done).error()));

@@ -38,6 +38,8 @@ class BackupService : public std::enable_shared_from_this<BackupService> {
   void read_backup(const SharedBytes& body, CallRespond respond);
   Result<SharedBytes> begin_upload(const SharedBytes& body);
   void add_to_upload(const SharedBytes& body, CallRespond respond);
+  void check_and_restore(Upload whole, CallRespond respond);
+  void restore(Upload whole, CallRespond respond);
   void drop_upload_later();
 
   std::shared_ptr<Runtime> runtime_;

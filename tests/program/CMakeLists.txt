@@ -15,6 +15,10 @@ if(TARGET proa)
                          ENVIRONMENT "SANITIZERS=${PROA_SANITIZE}"
                          SKIP_REGULAR_EXPRESSION "no file system of its own here")
   endforeach()
+  add_test(NAME program.Commands
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py
+                   $<TARGET_FILE:proa>)
+  set_tests_properties(program.Commands PROPERTIES TIMEOUT 300)
   add_test(NAME program.Tls
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tls_test.py $<TARGET_FILE:proa>)
   set_tests_properties(program.Tls PROPERTIES TIMEOUT 300)
