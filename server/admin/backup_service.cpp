@@ -12,24 +12,14 @@ namespace proa::server {
 namespace {
 
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
-/// An upload whose client is gone is dropped after this time without a piece.
-constexpr Duration kUploadPause = std::chrono::seconds{60};
+/// A backup or an upload whose client is gone is dropped after this time without a piece.
+constexpr std::chrono::seconds kPauseMax{60};
 
 Failure replaced(const char* what) {
-  return refused(Errc::busy, std::string{"another "} + what + " has begun on this server, or the " +
-                                 "leadership has changed; begin again");
-}
-
-Result<SharedBytes> next_piece(ByteSource& source) {
-  std::vector<std::byte> piece(kPieceBytes);
-  std::size_t filled = 0;
-  while (filled < piece.size()) {
-    PROA_TRY(const std::size_t count, source.read(std::span{piece}.subspan(filled)));
-    if (count == 0) break;
-    filled += count;
-  }
-  piece.resize(filled);
-  return CallWriter{}.u32(crc32c(piece)).bytes(piece).take();
+  return refused(Errc::busy, std::string{"another "} + what +
+                                 " has begun on this server, this one has paused for " +
+                                 std::to_string(kPauseMax.count()) +
+                                 " s, or the leadership has changed; begin again");
 }
 
 class PiecesSource final : public ByteSource {
@@ -130,38 +120,73 @@ void BackupService::begin_backup(CallRespond respond) {
 }
 
 void BackupService::open_newest(CallRespond respond) {
+  drop_backup();
   backup_ = std::make_shared<Backup>(Backup{.id = ++last_id_});
-  lane_->post([backup = backup_, snapshots = snapshots_, runtime = runtime_,
-               respond = std::move(respond)]() mutable {
-    const auto open = [&]() -> Result<SharedBytes> {
-      PROA_TRY(const std::vector<SnapshotMeta> all, snapshots->list());
-      if (all.empty()) return fail(Errc::snapshot_not_found, "there is no snapshot");
-      PROA_TRY(backup->snapshot, snapshots->open(all.front().id));
-      const SnapshotMeta& meta = backup->snapshot.meta;
-      return CallWriter{}
-          .u64(backup->id)
-          .u64(meta.last.term.value)
-          .u64(meta.last.index.value)
-          .u64(meta.size)
-          .take();
-    };
-    runtime->loop().post(
-        [respond = std::move(respond), answer = open()]() mutable { respond(std::move(answer)); });
-  });
+  auto open = [snapshots = snapshots_](Backup& backup) -> Result<SharedBytes> {
+    PROA_TRY(const std::vector<SnapshotMeta> all, snapshots->list());
+    if (all.empty()) return fail(Errc::snapshot_not_found, "there is no snapshot");
+    PROA_TRY(backup.snapshot, snapshots->open(all.front().id));
+    const SnapshotMeta& meta = backup.snapshot.meta;
+    return CallWriter{}
+        .u64(backup.id)
+        .u64(meta.last.term.value)
+        .u64(meta.last.index.value)
+        .u64(meta.size)
+        .take();
+  };
+  answer_on_lane(std::move(open), std::move(respond));
 }
 
 void BackupService::read_backup(const SharedBytes& body, CallRespond respond) {
   CallReader reader{body};
   const std::uint64_t id = reader.u64();
   if (backup_ == nullptr || backup_->id != id) return respond(replaced("backup"));
-  lane_->post([backup = backup_, runtime = runtime_, respond = std::move(respond)]() mutable {
-    ByteSource* const state = backup->snapshot.state.get();  // nullptr: the backup has failed
-    Result<SharedBytes> piece =
-        state != nullptr ? next_piece(*state) : Result<SharedBytes>{replaced("backup")};
-    runtime->loop().post([respond = std::move(respond), piece = std::move(piece)]() mutable {
-      respond(std::move(piece));
-    });
+  answer_on_lane([](Backup& backup) { return backup.next_piece(); }, std::move(respond));
+}
+
+/// Empty after the last piece.
+Result<SharedBytes> BackupService::Backup::next_piece() {
+  if (snapshot.state == nullptr && sent == 0) return replaced("backup");  // it was not opened
+  std::vector<std::byte> piece(std::min<std::uint64_t>(kPieceBytes, snapshot.meta.size - sent));
+  std::size_t filled = 0;
+  while (filled < piece.size()) {
+    PROA_TRY(const std::size_t count, snapshot.state->read(std::span{piece}.subspan(filled)));
+    if (count == 0) break;
+    filled += count;
+  }
+  piece.resize(filled);
+  sent += filled;
+  // An open snapshot keeps its disk space after newer ones have replaced it.
+  if (sent == snapshot.meta.size) snapshot.state.reset();
+  return CallWriter{}.u32(crc32c(piece)).bytes(piece).take();
+}
+
+/// The time that `work` takes is no pause of the client.
+void BackupService::answer_on_lane(Fn<Result<SharedBytes>(Backup&)> work, CallRespond respond) {
+  runtime_->cancel_timer(backup_timer_);
+  lane_->post([weak = weak_from_this(), runtime = runtime_, backup = backup_,
+               work = std::move(work), respond = std::move(respond)]() mutable {
+    runtime->loop().post(
+        [weak, id = backup->id, answer = work(*backup), respond = std::move(respond)]() mutable {
+          const auto self = weak.lock();
+          if (self != nullptr && self->backup_ != nullptr && self->backup_->id == id)
+            self->drop_backup_later();
+          respond(std::move(answer));
+        });
   });
+}
+
+void BackupService::drop_backup_later() {
+  runtime_->cancel_timer(backup_timer_);
+  backup_timer_ = runtime_->start_timer(runtime_->now() + kPauseMax, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->drop_backup();
+  });
+}
+
+// Closing a deleted file frees its blocks, which may take long.
+void BackupService::drop_backup() {
+  if (backup_ == nullptr) return;
+  lane_->post([backup = std::exchange(backup_, nullptr)] { backup->snapshot.state.reset(); });
 }
 
 // ---- Restore ----
@@ -225,7 +250,7 @@ void BackupService::restore(Upload whole, CallRespond respond) {
 
 void BackupService::drop_upload_later() {
   runtime_->cancel_timer(upload_timer_);
-  upload_timer_ = runtime_->start_timer(runtime_->now() + kUploadPause, [weak = weak_from_this()] {
+  upload_timer_ = runtime_->start_timer(runtime_->now() + kPauseMax, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->upload_ = {};
   });
 }

@@ -23,7 +23,10 @@ class BackupService : public std::enable_shared_from_this<BackupService> {
  private:
   struct Backup {
     std::uint64_t id = 0;
-    OpenSnapshot snapshot = {};  ///< read on the lane
+    OpenSnapshot snapshot = {};  ///< opened, read and closed on the lane
+    std::uint64_t sent = 0;      ///< bytes; on the lane
+
+    Result<SharedBytes> next_piece();
   };
   struct Upload {
     std::uint64_t id = 0;
@@ -36,6 +39,9 @@ class BackupService : public std::enable_shared_from_this<BackupService> {
   void begin_backup(CallRespond respond);
   void open_newest(CallRespond respond);
   void read_backup(const SharedBytes& body, CallRespond respond);
+  void answer_on_lane(Fn<Result<SharedBytes>(Backup&)> work, CallRespond respond);
+  void drop_backup_later();
+  void drop_backup();
   Result<SharedBytes> begin_upload(const SharedBytes& body);
   void add_to_upload(const SharedBytes& body, CallRespond respond);
   void check_and_restore(Upload whole, CallRespond respond);
@@ -46,6 +52,7 @@ class BackupService : public std::enable_shared_from_this<BackupService> {
   Raft& raft_;
   std::shared_ptr<SnapshotStore> snapshots_;
   std::shared_ptr<Backup> backup_ = {};
+  TimerId backup_timer_ = {};
   Upload upload_ = {};
   TimerId upload_timer_ = {};
   std::uint64_t last_id_ = 0;

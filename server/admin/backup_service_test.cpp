@@ -1,0 +1,141 @@
+#include "server/admin/backup_service.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "kv/store.hpp"
+#include "proa/testing/harness/sim_cluster.hpp"
+#include "proa/testing/sim/sim_streams.hpp"
+#include "proa/transport/call_client.hpp"
+#include "proa/transport/call_codec.hpp"
+
+namespace proa::server {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
+
+/// Has one snapshot of two pieces, and knows whether it is open.
+class OneSnapshot final : public SnapshotStore {
+ public:
+  Result<void> open() override { return {}; }
+  Result<std::unique_ptr<SnapshotSink>> create(const SnapshotMeta&) override {
+    return fail(Errc::io_error, "only for reading");
+  }
+  Result<std::vector<SnapshotMeta>> list() const override { return std::vector{meta()}; }
+  Result<OpenSnapshot> open(const std::string&) const override {
+    return OpenSnapshot{.meta = meta(), .state = std::make_unique<Source>(file_)};
+  }
+  bool is_open() const { return file_.use_count() > 1; }
+
+ private:
+  class Source final : public ByteSource {
+   public:
+    explicit Source(std::shared_ptr<int> file) : file_(std::move(file)) {}
+    Result<std::size_t> read(std::span<std::byte> buffer) override {
+      const std::size_t count = std::min(buffer.size(), left_);
+      left_ -= count;
+      return count;
+    }
+
+   private:
+    std::shared_ptr<int> file_;
+    std::size_t left_ = 2 * kPieceBytes;
+  };
+  static SnapshotMeta meta() {
+    SnapshotMeta meta;
+    meta.size = 2 * kPieceBytes;
+    return meta;
+  }
+
+  std::shared_ptr<int> file_ = std::make_shared<int>();
+};
+
+testing::SimClusterOptions options(const std::shared_ptr<OneSnapshot>& snapshots) {
+  testing::SimClusterOptions options{.seed = 1, .servers = 1, .wire = testing::Wire::bytes};
+  options.config.forward_to_leader = true;  // for ProcessParts::call_server
+  options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
+  options.make_service = [snapshots](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
+    const auto service = std::make_shared<BackupService>(parts.runtime, *parts.raft, snapshots);
+    Fn<void()> start = [&] {
+      service->serve(*parts.call_server);
+      PROA_ASSERT(parts.call_server->start().has_value());
+    };
+    parts.runtime->run_on_loop(start);
+    return service;
+  };
+  return options;
+}
+
+class RunningBackup : public ::testing::Test {
+ public:
+  void SetUp() override {
+    cluster.bootstrap_and_start();
+    ASSERT_TRUE(cluster.run_for(5s));
+    const Result<SharedBytes> begun = call(CallKind::backup, {});
+    ASSERT_TRUE(begun) << to_string(begun.error());
+    id = CallReader{*begun}.u64();
+  }
+  ~RunningBackup() override {
+    Fn<void()> end = [this] { client.reset(); };
+    runtime->run_on_loop(end);
+    runtime->kill();
+  }
+
+  Result<SharedBytes> call(CallKind kind, const SharedBytes& body) {
+    std::optional<Result<SharedBytes>> answer;
+    Fn<void()> task = [&] {
+      client->call(static_cast<std::uint8_t>(kind), body, 5s,
+                   [&](Result<SharedBytes> given) { answer = std::move(given); });
+    };
+    runtime->run_on_loop(task);
+    while (!answer && cluster.step()) {
+    }
+    return answer.value();
+  }
+  /// The size of the next piece.
+  Result<std::size_t> next_piece() {
+    PROA_TRY(const SharedBytes answer, call(CallKind::backup_piece, CallWriter{}.u64(id).take()));
+    CallReader reader{answer};
+    reader.u32();
+    return reader.bytes().size();
+  }
+
+  std::shared_ptr<OneSnapshot> snapshots = std::make_shared<OneSnapshot>();
+  testing::SimCluster cluster{options(snapshots)};
+  std::shared_ptr<testing::SimRuntime> runtime = std::make_shared<testing::SimRuntime>(
+      cluster.scheduler(), testing::SimRuntimeOptions{.server = 98}, 5);
+  std::unique_ptr<CallClient> client =
+      std::make_unique<CallClient>(runtime, cluster.streams().layer(runtime, {"operator"}),
+                                   cluster.server(0).address, CallOptions{});
+  std::uint64_t id = 0;
+};
+
+TEST_F(RunningBackup, ClosesItsSnapshotWithTheLastPiece) {
+  EXPECT_EQ(next_piece().value(), kPieceBytes);
+  EXPECT_TRUE(snapshots->is_open());
+  EXPECT_EQ(next_piece().value(), kPieceBytes);
+  EXPECT_FALSE(snapshots->is_open());
+  EXPECT_EQ(next_piece().value(), 0U);
+}
+
+TEST_F(RunningBackup, ClosesItsSnapshotAfterAMinuteWithoutARequest) {
+  ASSERT_TRUE(cluster.run_for(61s));
+  EXPECT_FALSE(snapshots->is_open());
+  const Result<std::size_t> late = next_piece();
+  ASSERT_FALSE(late);
+  EXPECT_THAT(late.error().detail, ::testing::HasSubstr("begin again"));
+}
+
+TEST_F(RunningBackup, MayTakeLongerThanAMinute) {
+  for (int piece = 0; piece < 2; ++piece) {
+    ASSERT_TRUE(cluster.run_for(50s));
+    EXPECT_EQ(next_piece().value(), kPieceBytes);
+  }
+}
+
+}  // namespace
+}  // namespace proa::server
