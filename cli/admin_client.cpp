@@ -83,17 +83,24 @@ Result<server::ServerStatus> AdminClient::status_at(const ServerAddress& address
 
 Result<server::ServerStatus> AdminClient::any_status() {
   std::string tried;
+  std::optional<server::ServerStatus> waiting;
   for (auto at = endpoints_.begin(); at != endpoints_.end(); ++at) {
     const std::string& endpoint = *at;
     const Instant began = runtime_->now();
     auto status = status_at({endpoint});
-    if (status) std::rotate(endpoints_.begin(), at, at + 1);
-    if (status || status.error().code == Errc::invalid_config) return status;
+    if (status && !status->raft.latest_configuration.configuration.empty()) {
+      std::rotate(endpoints_.begin(), at, at + 1);
+      return status;
+    }
+    if (status && !waiting) waiting = *status;
+    if (waiting) continue;
+    if (status.error().code == Errc::invalid_config) return status;
     const auto took = (runtime_->now() - began) / 1ms;
     const std::string why = status.error().detail.substr(0, status.error().detail.find("; "));
     tried += "\n  tried: " + endpoint + " (" + std::to_string(took) + " ms): ";
     tried += why;
   }
+  if (waiting) return *std::move(waiting);
   return refused(Errc::peer_unreachable,
                  "no server answers" + tried +
                      "; name a running server by its address in --cluster: --endpoint HOST:PORT");

@@ -26,8 +26,9 @@ class AdminClient {
   AdminClient(const AdminClient&) = delete;
   AdminClient& operator=(const AdminClient&) = delete;
 
-  /// Status of the first endpoint that answers, which is the first one asked from then on. Errors:
-  /// peer_unreachable, with the reason of each endpoint.
+  /// Status of the first endpoint that has a configuration, which is the first one asked from then
+  /// on. If none has one, that of the first endpoint that answers. Errors: peer_unreachable, with
+  /// the reason of each endpoint.
   Result<server::ServerStatus> any_status();
   Result<server::ServerStatus> status_at(const ServerAddress& address);
   /// Asks all at the same time. The results have the order of `addresses`.

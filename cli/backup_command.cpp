@@ -132,7 +132,8 @@ Exit run_restore(const ClusterOptions& options, const std::string& path, bool ye
 Exit run_snapshot(const ClusterOptions& options, const std::string& name) {
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto chosen = name.empty() ? client.wait_for_leader() : view.find(name);
-    if (!chosen) return report(chosen.error(), name.empty() ? Exit::no_leader : Exit::not_found);
+    if (!chosen && name.empty()) return report(chosen.error(), Exit::no_leader);
+    if (!chosen) return report_not_found(chosen.error());
     const auto answer = client.call(chosen->address, CallKind::snapshot, {}, kSnapshotLimit);
     if (!answer && answer.error().code == Errc::nothing_new_to_snapshot) {
       line("the newest snapshot of " + chosen->id.value + " has everything");

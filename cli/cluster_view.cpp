@@ -33,6 +33,11 @@ std::size_t ClusterView::voters_reached() const {
 }
 
 Result<Server> ClusterView::find(std::string_view name) const {
+  if (members.empty()) {
+    return refused(Errc::not_leader,
+                   "no endpoint knows the members: the servers that answer are starting or wait to "
+                   "join; name a running member by its address in --cluster: --endpoint HOST:PORT");
+  }
   std::vector<Server> found;
   for (const MemberView& member : members) {
     if (member.server.id.value == name) return member.server;

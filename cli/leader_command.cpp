@@ -42,7 +42,7 @@ Exit transfer_leadership(const ClusterOptions& options, const std::string& name)
     std::string id;
     if (!name.empty()) {
       const auto to = view.find(name);
-      if (!to) return report(to.error(), Exit::not_found);
+      if (!to) return report_not_found(to.error());
       id = to->id.value;
     }
     if (view.leader && view.leader->id.value == id) return print_leader(options, view);

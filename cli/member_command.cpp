@@ -142,11 +142,12 @@ Exit add_member_at(const ClusterOptions& options, const std::string& address, bo
 Exit remove_member(const ClusterOptions& options, const std::string& name, bool force) {
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto server = view.find(name);
-    if (!server && name.find('#') != std::string::npos) {  // a whole id, which is never used again
+    const bool is_whole_id = name.find('#') != std::string::npos;  // an id is never used again
+    if (!server && is_whole_id && !view.members.empty()) {
       return print_change(options, "already removed", {.id = {name}},
                           CallWriter{}.u64(view.configuration_index.value).take());
     }
-    if (!server) return report(server.error(), Exit::not_found);
+    if (!server) return report_not_found(server.error());
     if (!force && server->suffrage == Suffrage::voter) {
       const Exit safe = refuse_if_unsafe(view, *server, "removing " + name_of(server->id));
       if (safe != Exit::ok) return safe;
@@ -160,7 +161,7 @@ Exit remove_member(const ClusterOptions& options, const std::string& name, bool 
 Exit promote_member(const ClusterOptions& options, const std::string& name) {
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     auto server = view.find(name);
-    if (!server) return report(server.error(), Exit::not_found);
+    if (!server) return report_not_found(server.error());
     server->suffrage = Suffrage::voter;
     const auto answer =
         client.call_leader(CallKind::add, body_of(view.configuration_index, *server));
@@ -171,7 +172,7 @@ Exit promote_member(const ClusterOptions& options, const std::string& name) {
 Exit demote_member(const ClusterOptions& options, const std::string& name, bool force) {
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto server = view.find(name);
-    if (!server) return report(server.error(), Exit::not_found);
+    if (!server) return report_not_found(server.error());
     if (!force) {
       const Exit safe = refuse_if_unsafe(view, *server, "demoting " + name_of(server->id));
       if (safe != Exit::ok) return safe;

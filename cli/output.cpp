@@ -71,6 +71,10 @@ Exit report(Exit exit, std::string_view sentence, std::string_view advice) {
   return exit;
 }
 
+Exit report_not_found(const Error& error) {
+  return report(error, error.code == Errc::not_leader ? Exit::no_leader : Exit::not_found);
+}
+
 void line(std::string_view text) { put(stdout, text); }
 
 bool asks_for_yes() {

@@ -16,6 +16,8 @@ Exit report(const Error& error);
 Exit report(const Error& error, Exit exit);
 /// The same without an Error.
 Exit report(Exit exit, std::string_view sentence, std::string_view advice = {});
+/// For an error of ClusterView::find.
+Exit report_not_found(const Error& error);
 void hint(std::string_view text);
 /// Whether the user types yes. False, too, without a terminal or another input.
 bool asks_for_yes();

@@ -4,7 +4,9 @@
     commands_test.py PROGRAM [unittest arguments]
 """
 
+import json
 import pathlib
+import shutil
 import sys
 import tempfile
 import unittest
@@ -12,7 +14,7 @@ import unittest
 from servers import Cluster
 
 PROGRAM = ""
-OK, FAILED = 0, 1
+OK, FAILED, NO_LEADER = 0, 1, 4
 
 
 class CommandTest(unittest.TestCase):
@@ -56,6 +58,51 @@ class UnreadableBackup(CommandTest):
         self.assertEqual(cluster.stop("n1"), OK)
         cluster.start_all()
         self.assertEqual(cluster.client("n1")("GET", "k"), "v")
+
+
+def members(cluster: Cluster) -> dict[str, dict[str, str]]:
+    """The members by their names."""
+    listed = json.loads(cluster.run("member", "list", "--json").stdout)["members"]
+    return {member["name"]: member for member in listed}
+
+
+class WaitingEndpoint(CommandTest):
+    """The first endpoint has lost its data and waits until the cluster adds it."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.servers = self.cluster()
+        self.servers.start_all()
+        self.servers.wait_leader()
+        self.assertEqual(self.servers.run("leader", "transfer", "n2").returncode, OK)
+        self.lost = members(self.servers)["n1"]
+        self.servers.kill("n1")
+        shutil.rmtree(self.servers.member("n1").data)
+        self.servers.start("n1").wait_line("waiting for the cluster to add")
+
+    def test_status_and_backup_use_another_endpoint(self) -> None:
+        self.assertIn("DEGRADED", self.servers.run("status").stdout)
+        written = self.servers.run("backup", str(self.directory / "backup"))
+        self.assertEqual(written.returncode, OK, written.stderr)
+
+    def test_the_lost_member_is_removed(self) -> None:
+        removed = self.servers.run("member", "remove", self.lost["id"])
+        self.assertRegex(removed.stdout, "^removed n1#", removed.stderr)
+
+    def test_the_lost_member_is_replaced(self) -> None:
+        added = self.servers.run("member", "add", self.lost["address"])
+        self.assertEqual(added.returncode, OK, added.stderr)
+        self.servers.running["n1"].wait_line("ready")
+
+    def test_alone_it_does_not_tell_who_is_a_member(self) -> None:
+        del self.servers.members[1:]  # they are no endpoints any more
+        self.assertIn("NOT BOOTSTRAPPED", self.servers.run("status").stdout)
+        for words in (("member", "remove", self.lost["id"]), ("member", "remove", "n2"),
+                      ("member", "promote", "n2"), ("member", "demote", "n2"),
+                      ("leader", "transfer", "n2"), ("snapshot", "n2")):
+            refused = self.servers.run(*words)
+            self.assertEqual(refused.returncode, NO_LEADER, refused.stdout + refused.stderr)
+            self.assertIn("no endpoint knows the members", refused.stderr)
 
 
 if __name__ == "__main__":
