@@ -74,7 +74,14 @@ Result<BackupMeta> back_up(AdminClient& client, const std::string& path) {
   return meta;
 }
 
-Result<void> restore(AdminClient& client, BackupReader& file) {
+/// The call that makes the leader restore the backup.
+struct LastPiece {
+  ServerAddress leader = {};
+  SharedBytes body = {};
+};
+
+/// Sends all pieces but the last one. This changes no data.
+Result<LastPiece> upload(AdminClient& client, BackupReader& file) {
   PROA_TRY(const Server leader, client.wait_for_leader());
   const BackupMeta& meta = file.meta();
   const SharedBytes what =
@@ -83,17 +90,14 @@ Result<void> restore(AdminClient& client, BackupReader& file) {
            client.call(leader.address, CallKind::restore, what, kPieceLimit));
   const std::uint64_t id = CallReader{begun}.u64();
   Progress progress{"restore", meta.bytes};
-  std::uint64_t sent = 0;
-  do {
+  for (std::uint64_t sent = 0;;) {
     PROA_TRY(const SharedBytes piece, file.read(kPieceBytes));
     sent += piece.size();
-    const bool is_last = sent >= meta.bytes;
-    PROA_TRY(client.call(leader.address, CallKind::restore_piece,
-                         CallWriter{}.u64(id).u32(crc32c(piece)).bytes(piece).take(),
-                         is_last ? kSnapshotLimit : kPieceLimit));
     progress.add(piece.size());
-  } while (sent < meta.bytes);
-  return {};
+    const SharedBytes body = CallWriter{}.u64(id).u32(crc32c(piece)).bytes(piece).take();
+    if (sent >= meta.bytes) return LastPiece{.leader = leader.address, .body = body};
+    PROA_TRY(client.call(leader.address, CallKind::restore_piece, body, kPieceLimit));
+  }
 }
 
 std::string text_of(const BackupMeta& meta) {
@@ -122,8 +126,11 @@ Exit run_restore(const ClusterOptions& options, const std::string& path, bool ye
       return report(Exit::refused, "not confirmed; nothing was changed",
                     "scripts confirm with --yes");
     }
-    const auto done = restore(client, *file);
-    if (!done) return report(done.error());
+    const auto last = upload(client, *file);
+    if (!last) return report(last.error());
+    const auto done =
+        client.call(last->leader, CallKind::restore_piece, last->body, kSnapshotLimit);
+    if (!done) return report_change(done.error(), "run proa restore again");
     line("restored");
     return Exit::ok;
   });

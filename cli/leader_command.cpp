@@ -48,7 +48,7 @@ Exit transfer_leadership(const ClusterOptions& options, const std::string& name)
     if (view.leader && view.leader->id.value == id) return print_leader(options, view);
     const auto answer =
         client.call_leader(server::CallKind::transfer, CallWriter{}.text(id).take());
-    if (!answer) return report(answer.error());
+    if (!answer) return report_change(answer.error(), "see proa leader show");
     const auto now = client.wait_for_leader();
     if (!now) return report(now.error());
     const auto after = look_at_cluster(client);

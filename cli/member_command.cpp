@@ -38,7 +38,7 @@ Exit list_members(const ClusterOptions& options) {
 /// Prints the change, the server and the index of the change in the log.
 Exit print_change(const ClusterOptions& options, std::string_view change, const Server& server,
                   const Result<SharedBytes>& answer) {
-  if (!answer) return report(answer.error());
+  if (!answer) return report_change(answer.error(), "see proa member list");
   CallReader reader{*answer};
   const std::uint64_t index = reader.u64();
   if (options.json) {

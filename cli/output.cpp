@@ -1,6 +1,7 @@
 #include "cli/output.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <cstdio>
 #include <iostream>
@@ -26,6 +27,13 @@ Exit exit_of(const Error& error) {
     default:
       return Exit::failed;
   }
+}
+
+/// Outcome::unknown is the default, so errors that refuse a call may have it, too.
+bool may_have_had_effect(const Error& error) {
+  constexpr std::array kInterruptions{Errc::leadership_lost, Errc::shutdown, Errc::deadline,
+                                      Errc::peer_unreachable, Errc::protocol_error};
+  return error.outcome == Outcome::unknown && std::ranges::count(kInterruptions, error.code) > 0;
 }
 
 /// The hint for an error without its own.
@@ -69,6 +77,14 @@ Exit report(Exit exit, std::string_view sentence, std::string_view advice) {
   put(stderr, "error: " + std::string{sentence});
   if (!advice.empty()) hint(advice);
   return exit;
+}
+
+Exit report_change(const Error& error, std::string_view advice) {
+  if (!may_have_had_effect(error)) return report(error);
+  Error unknown = error;
+  unknown.detail = error.detail.substr(0, error.detail.rfind("; ")) +
+                   "; the change may have been made: " + std::string{advice};
+  return report(unknown, Exit::unknown_outcome);
 }
 
 Exit report_not_found(const Error& error) {

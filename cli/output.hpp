@@ -16,6 +16,9 @@ Exit report(const Error& error);
 Exit report(const Error& error, Exit exit);
 /// The same without an Error.
 Exit report(Exit exit, std::string_view sentence, std::string_view advice = {});
+/// For the error of a call that changes the cluster: Exit::unknown_outcome if the change may have
+/// been made. `advice` is the hint for that case.
+Exit report_change(const Error& error, std::string_view advice);
 /// For an error of ClusterView::find.
 Exit report_not_found(const Error& error);
 void hint(std::string_view text);

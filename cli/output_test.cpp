@@ -21,5 +21,18 @@ TEST(ExitCodes, FollowFromTheError) {
   EXPECT_EQ(code_for(Errc::deadline), 8);
 }
 
+TEST(ExitCodes, OfAChangeTellWhetherItMayHaveBeenMade) {
+  const auto code_for = [](Errc code, Outcome outcome) {
+    return static_cast<int>(
+        report_change({.code = code, .outcome = outcome, .detail = "a reason"}, "an advice"));
+  };
+  EXPECT_EQ(code_for(Errc::peer_unreachable, Outcome::unknown), 8);
+  EXPECT_EQ(code_for(Errc::shutdown, Outcome::unknown), 8);
+  EXPECT_EQ(code_for(Errc::peer_unreachable, Outcome::not_executed), 3);
+  EXPECT_EQ(code_for(Errc::shutdown, Outcome::not_executed), 1);
+  EXPECT_EQ(code_for(Errc::invalid_config, Outcome::unknown), 2);
+  EXPECT_EQ(code_for(Errc::corrupt, Outcome::unknown), 1);
+}
+
 }  // namespace
 }  // namespace proa::cli

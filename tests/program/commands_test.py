@@ -4,17 +4,25 @@
     commands_test.py PROGRAM [unittest arguments]
 """
 
+import contextlib
 import json
 import pathlib
 import shutil
+import socket
+import socketserver
 import sys
 import tempfile
+import threading
 import unittest
+from typing import Any
 
-from servers import Cluster
+from servers import WAIT, Cluster
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from ports import free_ports  # noqa: E402
 
 PROGRAM = ""
-OK, FAILED, NO_LEADER = 0, 1, 4
+OK, FAILED, CANNOT_CONNECT, NO_LEADER, UNKNOWN_OUTCOME = 0, 1, 3, 4, 8
 
 
 class CommandTest(unittest.TestCase):
@@ -103,6 +111,88 @@ class WaitingEndpoint(CommandTest):
             refused = self.servers.run(*words)
             self.assertEqual(refused.returncode, NO_LEADER, refused.stdout + refused.stderr)
             self.assertIn("no endpoint knows the members", refused.stderr)
+
+
+class LosingProxy(socketserver.ThreadingTCPServer):
+    """Passes calls on to a server, but closes the connection when a call of `lost_kind` arrives.
+
+    proa/transport/call_frames.hpp has the format, server/admin/call_kinds.hpp the kinds.
+    """
+
+    allow_reuse_address = daemon_threads = True
+
+    def __init__(self, port: int, server_port: int) -> None:
+        super().__init__(("127.0.0.1", port), socketserver.BaseRequestHandler)
+        self.server_port = server_port
+        self.lost_kind: int | None = None
+
+    def finish_request(self, request: Any, client_address: Any) -> None:
+        request.settimeout(WAIT)
+        with contextlib.suppress(OSError), request.makefile("rb") as calls, \
+                socket.create_connection(("127.0.0.1", self.server_port), timeout=WAIT) as server:
+            threading.Thread(target=self.pass_answers, args=(server, request), daemon=True).start()
+            hello = calls.read(9)
+            server.sendall(hello + calls.read(int.from_bytes(hello[7:], "big")))
+            while size := calls.read(4):
+                frame = calls.read(int.from_bytes(size, "big"))
+                if frame[1] == self.lost_kind:
+                    break
+                server.sendall(size + frame)
+            server.shutdown(socket.SHUT_RDWR)
+
+    @staticmethod
+    def pass_answers(server: socket.socket, client: socket.socket) -> None:
+        with contextlib.suppress(OSError):
+            while answers := server.recv(65536):
+                client.sendall(answers)
+
+
+class LostConnection(CommandTest):
+    """The connection to the leader ends after a command has sent its call."""
+
+    ADD, REMOVE, DEMOTE, TRANSFER, BACKUP, RESTORE, RESTORE_PIECE = 5, 6, 7, 8, 10, 12, 13
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.servers = self.cluster(size=1)
+        (port,) = free_ports(1)
+        self.proxy = LosingProxy(self.servers.member("n1").peers, port)
+        self.addCleanup(self.proxy.server_close)
+        threading.Thread(target=self.proxy.serve_forever, daemon=True).start()
+        self.addCleanup(self.proxy.shutdown)
+        self.servers.start("n1", "--peer-listen", f"127.0.0.1:{port}").wait_line("ready")
+        self.servers.wait_leader()
+
+    def backup(self, name: str, value: str) -> str:
+        self.assertEqual(self.servers.client("n1")("SET", "k", value), "OK")
+        file = str(self.directory / name)
+        self.assertEqual(self.servers.run("backup", file).returncode, OK)
+        return file
+
+    def expect(self, code: int, lost_kind: int, *words: str) -> None:
+        with self.subTest(words=words):
+            self.proxy.lost_kind = lost_kind
+            ended = self.servers.run(*words)
+            self.assertEqual(ended.returncode, code, ended.stderr)
+            self.assertEqual("may have been made" in ended.stderr, code == UNKNOWN_OUTCOME)
+
+    def test_the_outcome_of_a_change_is_unknown(self) -> None:
+        other = Cluster(PROGRAM, self.directory / "other", size=2)
+        self.addCleanup(other.close)
+        other.start("n2").wait_line("waiting for")
+        file = self.backup("small", "v")
+        self.expect(UNKNOWN_OUTCOME, self.ADD, "member", "add", f"127.0.0.1:{other.member('n2').peers}")
+        self.expect(UNKNOWN_OUTCOME, self.ADD, "member", "promote", "n1")
+        self.expect(UNKNOWN_OUTCOME, self.REMOVE, "member", "remove", "n1", "--force")
+        self.expect(UNKNOWN_OUTCOME, self.DEMOTE, "member", "demote", "n1", "--force")
+        self.expect(UNKNOWN_OUTCOME, self.TRANSFER, "leader", "transfer")
+        self.expect(UNKNOWN_OUTCOME, self.RESTORE_PIECE, "restore", file, "--yes")
+
+    def test_a_call_that_changes_nothing_has_only_failed(self) -> None:
+        file = self.backup("large", "x" * (2 << 20))
+        self.expect(CANNOT_CONNECT, self.BACKUP, "backup", str(self.directory / "second"))
+        self.expect(CANNOT_CONNECT, self.RESTORE, "restore", file, "--yes")
+        self.expect(CANNOT_CONNECT, self.RESTORE_PIECE, "restore", file, "--yes")  # the first of three
 
 
 if __name__ == "__main__":
