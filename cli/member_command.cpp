@@ -125,17 +125,20 @@ Exit add_member_at(const ClusterOptions& options, const std::string& address, bo
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto asked = client.status_at({address});
     if (!asked) return report(asked.error());
-    const bool is_voter = std::ranges::any_of(view.members, [&](const MemberView& member) {
-      return member.server.id == asked->id && member.server.suffrage == Suffrage::voter;
-    });
+    const auto member = view.find(asked->id.value);
+    const bool is_voter = member && member->suffrage == Suffrage::voter;
     if (nonvoter && is_voter) {
       return report(Exit::refused, asked->id.value + " is a voter",
                     "to take its vote away, run: proa member demote " + asked->id.value);
     }
-    return add_server(options, client,
-                      {.suffrage = nonvoter ? Suffrage::nonvoter : Suffrage::voter,
-                       .id = asked->id,
-                       .address = {address}});
+    // A nonvoter at its listed address gets a vote: a new server is a nonvoter at first.
+    const bool is_moved_nonvoter =
+        member && member->suffrage == Suffrage::nonvoter && member->address.value != address;
+    return add_server(
+        options, client,
+        {.suffrage = nonvoter || is_moved_nonvoter ? Suffrage::nonvoter : Suffrage::voter,
+         .id = asked->id,
+         .address = {address}});
   });
 }
 

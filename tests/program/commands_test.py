@@ -195,6 +195,33 @@ class LostConnection(CommandTest):
         self.expect(CANNOT_CONNECT, self.RESTORE_PIECE, "restore", file, "--yes")  # the first of three
 
 
+class AddedNonvoter(CommandTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.servers = self.cluster(size=2)
+        self.servers.start_all()
+        self.servers.wait_leader()
+        self.assertEqual(self.servers.run("leader", "transfer", "n1").returncode, OK)
+        self.assertEqual(self.servers.run("member", "demote", "n2").returncode, OK)
+
+    def add(self, port: int) -> str:
+        added = self.servers.run("member", "add", f"127.0.0.1:{port}")
+        self.assertEqual(added.returncode, OK, added.stderr)
+        member = members(self.servers)["n2"]
+        self.assertEqual(member["address"], f"127.0.0.1:{port}")
+        return member["suffrage"]
+
+    def test_gets_a_new_address_and_no_vote(self) -> None:
+        self.assertEqual(self.servers.stop("n2"), OK)
+        (port,) = free_ports(1)
+        # Its list has the old address, so it does not ask for the change itself.
+        self.servers.start("n2", "--peer-listen", f"127.0.0.1:{port}").wait_line("ready")
+        self.assertEqual(self.add(port), "Nonvoter")
+
+    def test_gets_a_vote_at_the_address_that_it_has(self) -> None:
+        self.assertEqual(self.add(self.servers.member("n2").peers), "Voter")
+
+
 if __name__ == "__main__":
     PROGRAM = sys.argv.pop(1)
     unittest.main(verbosity=2)
