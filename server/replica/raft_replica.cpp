@@ -11,6 +11,7 @@ namespace proa::server {
 namespace {
 
 constexpr Duration kAddressLimit = std::chrono::seconds{3};
+constexpr Duration kAddressCheckPause = std::chrono::seconds{1};
 
 Result<kv::Reply> reply_of(Result<Applied> applied) {
   if (!applied) {
@@ -62,30 +63,51 @@ void RaftReplica::start() {
   leader_.emplace(parts_.runtime, parts_.calls);
   expirer_ = std::make_shared<Expirer>(parts_.runtime, raft(), parts_.store);
   on_raft_event();
+  check_client_address_later();
 }
 
 void RaftReplica::on_raft_event() {
   status_ = raft().status();
-  if (leader_->follow(leads() ? std::nullopt : status_.leader)) request_client_address();
+  if (leader_->follow(leads() ? std::nullopt : status_.leader))
+    request_client_address(status_.term);
   expirer_->follow(leads());
 }
 
-void RaftReplica::request_client_address() {
+void RaftReplica::request_client_address(Term term) {
   leader_client_address_.clear();
+  client_address_term_ = term;
   if (!leader_->leader()) return;
-  leader_->call(
-      kCallClientAddress, {}, kAddressLimit,
-      [weak = weak_from_this(), leader = leader_->leader()->id](const Result<SharedBytes>& answer) {
-        const auto self = weak.lock();
-        if (self == nullptr || !answer) return;
-        const std::optional<Server>& now = self->leader_->leader();
-        CallReader reader{*answer};
-        std::string text = reader.text();
-        const bool is_whole = reader.finish("the leader's client address").has_value();
-        if (is_whole && now && now->id == leader) {
-          self->leader_client_address_ = std::move(text);
-        }
-      });
+  leader_->call(kCallClientAddress, {}, kAddressLimit,
+                [weak = weak_from_this(), term,
+                 asked = leader_->leader()->id](const Result<SharedBytes>& answer) {
+                  const auto self = weak.lock();
+                  if (self == nullptr || self->client_address_term_ != term) return;
+                  const std::optional<Server>& now = self->leader_->leader();
+                  if (now && now->id == asked) self->on_client_address(answer);
+                });
+}
+
+void RaftReplica::on_client_address(const Result<SharedBytes>& answer) {
+  if (!answer) {
+    // A leader of hashicorp/raft does not know the call.
+    if (answer.error().code != Errc::unsupported_protocol) client_address_term_ = {};
+    return;
+  }
+  CallReader reader{*answer};
+  std::string text = reader.text();
+  if (reader.finish("the leader's client address")) leader_client_address_ = std::move(text);
+}
+
+/// Raft has no event for a new term of the same leader, which may be a new process.
+void RaftReplica::check_client_address_later() {
+  Runtime& runtime = *parts_.runtime;
+  runtime.start_timer(runtime.now() + kAddressCheckPause, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    const Term term = self->raft().status().term;
+    if (term != self->client_address_term_) self->request_client_address(term);
+    self->check_client_address_later();
+  });
 }
 
 bool RaftReplica::is_removed() const {
@@ -120,7 +142,7 @@ ReplicaStatus RaftReplica::status() const {
           .role = now.role,
           .term = now.term,
           .leader = now.leader,
-          .leader_client_address = leader_client_address_,
+          .leader_client_address = now.term == client_address_term_ ? leader_client_address_ : "",
           .commit_index = now.commit_index,
           .applied_index = now.applied_index,
           .servers = servers.size(),

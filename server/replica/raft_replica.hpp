@@ -67,7 +67,9 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   bool may_wait() const;  ///< a leader may soon take the requests of clients
   Error not_leader() const;
   void on_raft_event();
-  void request_client_address();
+  void request_client_address(Term term);
+  void on_client_address(const Result<SharedBytes>& answer);
+  void check_client_address_later();
 
   void try_read(PendingReads reads);
   void retry_read(PendingReads reads, Error why);
@@ -85,6 +87,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   Subscription events_ = {};
   std::optional<LeaderPeer> leader_ = {};
   std::string leader_client_address_ = {};
+  Term client_address_term_ = {};  ///< whose leader was asked for it; 0: ask again
   std::shared_ptr<ReadIndexBatcher> read_indexes_ = {};
   std::shared_ptr<const std::size_t> forwarded_bytes_ = {};
   std::shared_ptr<Expirer> expirer_ = {};

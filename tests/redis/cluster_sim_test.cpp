@@ -100,6 +100,66 @@ TEST_F(RedisCluster, AcknowledgedWritesSurviveACrashOfTheLeader) {
   EXPECT_EQ(ask(gone, {"GET", "k"}), bulk("w"));
 }
 
+/// Only the first server begins elections, so the others never forget it as their leader.
+class OnlyLeader : public ::testing::Test {
+ public:
+  testing::SimClusterOptions patient_followers() const {
+    testing::SimClusterOptions made = options(7);
+    add_redis_service(made, client_address);
+    made.adjust_config = [](std::size_t server, Config& config) {
+      if (server > 0) config.heartbeat_timeout = config.election_timeout = 60s;
+    };
+    return made;
+  }
+  std::string leader_known_to(std::size_t server) {
+    std::string host;
+    client.ask(
+        cluster.client_address(server), {"ROLE"}, 1s,
+        [&](const std::optional<ClientReply>& role) { host = role.value().elements.at(1).text; });
+    while (client.busy() && cluster.step()) {
+    }
+    return host;
+  }
+
+  std::shared_ptr<std::string> client_address = std::make_shared<std::string>("old:7400");
+  SimCluster cluster{patient_followers()};
+  SimClient client{cluster.scheduler(), cluster.streams(), "client", 11};
+};
+
+TEST_F(OnlyLeader, TellsItsNewClientAddressToAFollowerThatMissedTheElection) {
+  cluster.bootstrap_and_start();
+  ASSERT_TRUE(cluster.run_for(2s));
+  ASSERT_EQ(leader_known_to(2), "old");
+
+  cluster.crash(0, Crash::process);
+  cluster.cut(0, 2, testing::CutMode::reset);
+  *client_address = "new:7400";
+  cluster.start(0);
+  ASSERT_TRUE(cluster.run_for(2s));
+  ASSERT_EQ(cluster.leader(), 0U);
+  cluster.heal_links();
+  ASSERT_TRUE(cluster.run_for(5s));
+
+  ASSERT_EQ(cluster.raft(2)->status().term, cluster.raft(0)->status().term);
+  EXPECT_EQ(leader_known_to(1), "new");
+  EXPECT_EQ(leader_known_to(2), "new");
+}
+
+TEST_F(OnlyLeader, IsAskedAgainForItsClientAddressAfterAFailure) {
+  cluster.bootstrap_and_start();
+  const Instant limit = cluster.scheduler().now() + 2s;
+  while (!cluster.raft(2)->status().leader && cluster.scheduler().now() < limit && cluster.step()) {
+  }
+  cluster.cut(2, 0, testing::CutMode::reset);
+  ASSERT_TRUE(cluster.run_for(5s));
+  ASSERT_TRUE(cluster.raft(2)->status().leader);
+  ASSERT_EQ(leader_known_to(2), "");
+
+  cluster.heal_links();
+  ASSERT_TRUE(cluster.run_for(5s));
+  EXPECT_EQ(leader_known_to(2), "old");
+}
+
 /// Clients that increment one key without a pause, each through its own server.
 class Incrementing : public RedisCluster {
  public:

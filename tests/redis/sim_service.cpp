@@ -13,13 +13,13 @@ struct RedisService {
   std::shared_ptr<server::RaftReplica> replica;
   server::RedisServer redis;
 
-  explicit RedisService(const testing::ProcessParts& parts)
+  RedisService(const testing::ProcessParts& parts, const std::string& client_address)
       : replica(
             server::RaftReplica::create({.runtime = parts.runtime,
                                          .raft = parts.raft,
                                          .store = std::static_pointer_cast<kv::Store>(parts.fsm),
                                          .self = {"s" + std::to_string(parts.server + 1)},
-                                         .client_address = parts.clients->local_address().value,
+                                         .client_address = client_address,
                                          .calls = parts.call_server->port()})),
         redis(parts.runtime, parts.clients, replica) {
     replica->serve(*parts.call_server);
@@ -31,11 +31,14 @@ struct RedisService {
 
 }  // namespace
 
-void add_redis_service(testing::SimClusterOptions& options) {
+void add_redis_service(testing::SimClusterOptions& options,
+                       const std::shared_ptr<const std::string>& client_address) {
   server::forward_writes(options.config);
   options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
-  options.make_service = [](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
-    return std::make_shared<RedisService>(parts);
+  options.make_service =
+      [client_address](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
+    return std::make_shared<RedisService>(
+        parts, client_address ? *client_address : parts.clients->local_address().value);
   };
 }
 

@@ -1,12 +1,15 @@
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "proa/testing/harness/sim_cluster.hpp"
 
 namespace proa::redis {
 
-/// Each server gets a kv::Store as its state machine and a Redis server.
-void add_redis_service(testing::SimClusterOptions& options);
+/// Each server gets a kv::Store as its state machine and a Redis server. With `client_address`, a
+/// server that starts tells the others this text in place of the address where it listens.
+void add_redis_service(testing::SimClusterOptions& options,
+                       const std::shared_ptr<const std::string>& client_address = {});
 
 }  // namespace proa::redis
