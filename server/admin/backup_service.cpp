@@ -225,7 +225,7 @@ void BackupService::add_to_upload(const SharedBytes& body, CallRespond respond) 
   check_and_restore(std::exchange(upload_, {}), std::move(respond));
 }
 
-// Raft replaces the log before the store reads the state, so a refusal by the store comes too late.
+// A refusal within Raft::restore would copy all data, and a crash meanwhile would cost this server.
 void BackupService::check_and_restore(Upload whole, CallRespond respond) {
   lane_->post([weak = weak_from_this(), runtime = runtime_, whole = std::move(whole),
                respond = std::move(respond)]() mutable {
