@@ -68,8 +68,9 @@ void RaftReplica::start() {
 
 void RaftReplica::on_raft_event() {
   status_ = raft().status();
-  if (leader_->follow(leads() ? std::nullopt : status_.leader))
-    request_client_address(status_.term);
+  const bool is_other = leader_->follow(leads() ? std::nullopt : status_.leader);
+  // The same leader in a new term may be a new process.
+  if (is_other || status_.term != client_address_term_) request_client_address(status_.term);
   expirer_->follow(leads());
 }
 
@@ -98,14 +99,13 @@ void RaftReplica::on_client_address(const Result<SharedBytes>& answer) {
   if (reader.finish("the leader's client address")) leader_client_address_ = std::move(text);
 }
 
-/// Raft has no event for a new term of the same leader, which may be a new process.
+/// Repeats a call that has failed.
 void RaftReplica::check_client_address_later() {
   Runtime& runtime = *parts_.runtime;
   runtime.start_timer(runtime.now() + kAddressCheckPause, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;
-    const Term term = self->raft().status().term;
-    if (term != self->client_address_term_) self->request_client_address(term);
+    if (self->client_address_term_ == Term{}) self->request_client_address(self->status_.term);
     self->check_client_address_later();
   });
 }
