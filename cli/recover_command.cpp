@@ -112,7 +112,8 @@ void show_plan(const server::Recovery& recovery, const Configuration& members,
       "The data of " +
       left +
       " no longer counts. Never start a server on it again:\n"
-      "move those data directories aside first. The servers then join the new cluster.");
+      "move those data directories aside first. The servers then join the new cluster,\n"
+      "if their --cluster names one of its members.");
 }
 
 Exit recover(const RecoverOptions& options) {

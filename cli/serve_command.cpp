@@ -35,7 +35,8 @@ void end_at_the_latest_after(Duration limit) {
 /// missing files is never to bring them back.
 Exit report_stop(Error why) {
   if (why.code == Errc::corrupt) {
-    why.detail = why.detail.substr(0, why.detail.rfind("; ")) + kDamageAdvice;
+    why.detail = why.detail.substr(0, why.detail.rfind("; ")) + kDamageAdvice +
+                 ". With an empty data directory, --cluster must name the other members";
   }
   return report(why);
 }
