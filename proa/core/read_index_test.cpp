@@ -45,6 +45,23 @@ TEST(ReadIndex, IsTheCommitIndexOnceAMajorityHasConfirmed) {
   EXPECT_EQ(done(server), (std::vector{Completion{.first = {7}, .index = {2}}}));
 }
 
+// The leader's state machine has the new state before the core knows that. A follower with the old
+// index would show the old state afterwards.
+TEST(ReadIndex, WaitsWhileTheStateMachineRestoresABackup) {
+  for (const bool is_refused : {false, true}) {
+    Consensus server = leader();
+    server.step(late(), RestoreRequested{.id = {6}, .snapshot_last = {100}});
+    server.step(late(), RestoreStored{.id = {6}});
+    server.step(late(), ReadRequested{.id = {7}});
+    server.step(late(), alive(c, beats_in(server.take_effects()).at(1)));
+    ASSERT_TRUE(done(server).empty());
+    RestoreEnded ended{.id = {6}};
+    if (is_refused) ended.error.emplace();
+    server.step(late(), ended);
+    EXPECT_EQ(done(server).at(0), (Completion{.first = {7}, .index = {is_refused ? 2U : 101U}}));
+  }
+}
+
 // Thesis §6.4: only a round that began after the read counts. A reply to an older heartbeat may
 // have been sent before another leader was elected.
 TEST(ReadIndex, CountsNoReplyToAnEarlierRequest) {

@@ -65,6 +65,7 @@ struct Leader {
   bool has_unasked_voters = false;  ///< in that round
   std::optional<Transfer> transfer = {};
   std::optional<Restoring> restoring = {};
+  LogIndex restored = {};  ///< the end of the last snapshot of a user in this term
   std::optional<ApplyLag> apply_lag = {};
   std::deque<ChangeRequested> waiting_changes = {};
   /// Calls of add_voter whose server is still a nonvoter, see may_get_vote; each server once.

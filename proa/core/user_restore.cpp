@@ -61,6 +61,8 @@ void Consensus::on(Instant, const RestoreStored& stored) {
 void Consensus::on(Instant now, const RestoreEnded& ended) {
   if (!restores(ended.id)) return;
   const Restoring done = *std::exchange(leading()->restoring, std::nullopt);
+  if (!ended.error) leading()->restored = done.last.index;
+  confirm_reads();
   if (ended.error) {
     fail_proposal(done.id, 1, *ended.error);
     return begin_waiting_changes(now);

@@ -51,11 +51,12 @@ void UserRestore::install(const core::RestoreOrder& order) {
     return around_.turn.step(core::RestoreEnded{.id = order.id, .error = stored.error()});
   }
   around_.turn.step(core::RestoreStored{.id = order.id});
+  // Also after stop(): the next start must not find a snapshot that the state machine has refused.
   around_.applier.restore(parts_.snapshots, *stored, order.last.index,
-                          lifetime_.guard([this, order, id = *stored](Result<void> restored) {
+                          [this, order, id = *stored](Result<void> restored) {
                             if (restored) return on_restored(order, id);
                             on_refused(order, id, std::move(restored).error());
-                          }));
+                          });
 }
 
 /// A change of the members has its effect, and so may a command for a later leader.

@@ -100,6 +100,19 @@ TEST_F(UserRestoreOfALeader, KeepsTheCallersIfTheStateMachineRefusesTheState) {
   EXPECT_FALSE(turn.failure.has_value());
 }
 
+// The next start would find it.
+TEST_F(UserRestoreOfALeader, RemovesARefusedSnapshotAlsoWhileTheServerStops) {
+  ASSERT_TRUE((*snapshots->create(*one_server().snapshot))->close());
+  fsm->refuses_bytes = 7;
+  start(7);
+  restore.copy(order());
+  settle();
+  applier.start_next();
+  restore.stop();
+  settle();
+  EXPECT_EQ(snapshots->list()->size(), 1U);
+}
+
 // The core has dropped the log for the snapshot.
 TEST_F(UserRestoreOfALeader, StopsADeposedServerWhoseStateMachineRefusesTheState) {
   fsm->refuses_bytes = 7;
