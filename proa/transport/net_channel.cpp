@@ -34,7 +34,10 @@ bool NetChannel::window_is_open(std::size_t more) const {
 
 bool NetChannel::send(const Request& request, Respond& done) {
   PROA_ASSERT(!cancelled_);
-  if (!window_is_open(size_to_expect(request))) return false;
+  if (const std::size_t bytes = size_to_expect(request); !window_is_open(bytes)) {
+    refused_bytes_ = bytes;
+    return false;
+  }
   if (const auto question = pre_votes_.question_before(request)) enqueue(*question, [](auto) {});
   enqueue(request, std::move(done));
   watch_limit();
@@ -64,7 +67,7 @@ void NetChannel::when_writable(Fn<void()> callback) {
 
 // The callback runs later, never inside the call that opened the window.
 void NetChannel::wake_sender() {
-  if (!when_writable_ || !window_is_open(1)) return;
+  if (!when_writable_ || !window_is_open(refused_bytes_)) return;
   net_->runtime->loop().post([weak = weak()] {
     const auto self = weak.lock();
     if (self == nullptr || !self->when_writable_) return;

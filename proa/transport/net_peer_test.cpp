@@ -114,6 +114,7 @@ TEST_F(NetPeers, RefuseRequestsBeyondTheWindowAndReportWhenThereIsRoom) {
   to_b->when_writable(Channel::append, [&] { writable = true; });
   EXPECT_FALSE(writable);  // never inside the call
   settle();
+  EXPECT_FALSE(writable) << "there is room, but not for the refused request";
   answer_all();
   EXPECT_TRUE(writable);
   EXPECT_EQ(heard, "1 2 3 ");

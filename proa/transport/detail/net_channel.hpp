@@ -94,6 +94,7 @@ class NetChannel : public Flushable, public std::enable_shared_from_this<NetChan
   std::deque<Open> open_ = {};      ///< in the order they were sent
   std::deque<Failed> failed_ = {};  ///< their callbacks have not run yet
   std::size_t open_bytes_ = 0;
+  std::size_t refused_bytes_ = 1;    ///< of the last request that did not fit into the window
   std::uint64_t queued_bytes_ = 0;   ///< of all requests for this connection
   std::uint64_t arrived_bytes_ = 0;  ///< of those, at the last check of the limit
   Instant progress_at_ = {};  ///< the last reply, or check that saw the oldest request arrive
