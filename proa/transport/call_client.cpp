@@ -53,6 +53,7 @@ class CallOutbound final : public CallConnectionOwner,
   void fail_all(const Error& why);
   void fail(Error why);
   void watch();
+  bool shows_silence(const Call& late, Instant now);
   void on_due();
 
   std::shared_ptr<Runtime> runtime_;
@@ -66,6 +67,7 @@ class CallOutbound final : public CallConnectionOwner,
   std::shared_ptr<CallConnection> connection_ = {};
   std::optional<CallHello> hello_ = {};
   Instant hello_due_ = Instant::never();
+  std::optional<Instant> silent_since_ = {};  ///< when the oldest late call was sent
   Instant redial_at_ = {};
   Error last_failure_ = {};
 
@@ -263,6 +265,15 @@ void CallOutbound::watch() {
   });
 }
 
+/// Whether nothing was received for so long since a late call was sent that the connection counts
+/// as broken. The limit of one call may be shorter than a round trip.
+bool CallOutbound::shows_silence(const Call& late, Instant now) {
+  constexpr Duration kSilenceMin = std::chrono::seconds{1};
+  if (!late.sent_at || !hello_ || *late.sent_at < connection_->heard_at()) return false;
+  if (!silent_since_ || *silent_since_ < connection_->heard_at()) silent_since_ = late.sent_at;
+  return kSilenceMin <= now - *silent_since_;
+}
+
 void CallOutbound::on_due() {
   const Instant now = runtime_->now();
   if (hello_due_ <= now) {
@@ -272,16 +283,13 @@ void CallOutbound::on_due() {
   std::vector<Call> late;
   while (!due_.empty() && due_.begin()->first <= now)
     late.push_back(take(open_.find(due_.begin()->second)));
-  bool is_broken = false;
-  for (Call& call : late) {
-    is_broken = is_broken || (call.sent_at && hello_ && connection_->heard_at() <= *call.sent_at);
-  }
+  const bool is_broken =
+      std::ranges::any_of(late, [&](const Call& call) { return shows_silence(call, now); });
   for (Call& call : late) {
     call.done(proa::fail(Error{.code = Errc::deadline,
                                .outcome = call.sent_at ? Outcome::unknown : Outcome::not_executed,
                                .detail = "no answer from " + to_.value + " in time"}));
   }
-  // Nothing was received since a late call was sent, so the connection counts as broken.
   if (is_broken && hello_)
     fail({.code = Errc::peer_unreachable, .detail = "no data received since the request"});
 }

@@ -145,8 +145,11 @@ TEST_F(Calls, TimeOutAndCloseABrokenConnection) {
   network.wires[0]->stalled = true;
   call(kEcho, "", 100ms);
   call(kKept, "", 10s);
+  runtime->advance(950ms);
+  EXPECT_EQ(heard, "first deadline? deadline? ") << "no answer may be so quick";
+  call(kEcho, "", 100ms);
   runtime->advance(200ms);
-  EXPECT_EQ(heard, "first deadline? deadline? peer_unreachable? ");
+  EXPECT_EQ(heard, "first deadline? deadline? deadline? peer_unreachable? ");
   call(kEcho, "again");
   runtime->advance(1s);
   EXPECT_TRUE(heard.ends_with("again ")) << heard;
