@@ -139,7 +139,8 @@ bool NetInbound::take_body() {
     release_replies();
     return true;
   }
-  if (!body_->space().empty()) {
+  // The pipe may have got room since the loop above. New bytes must not pass those that are left.
+  if (received_.unread_bytes() == 0 && !body_->space().empty()) {
     await_bytes();
     return false;
   }
