@@ -16,8 +16,14 @@ bool LeaderPeer::follow(const std::optional<Server>& leader) {
       (!leader || (leader->id == leader_->id && leader->address == leader_->address));
   if (is_same) return false;
   if (link_ != nullptr) {
-    runtime_->start_timer(runtime_->now() + limits_.earlier_leader,
-                          [link = std::exchange(link_, nullptr)]() mutable { link.reset(); });
+    earlier_->push_back(std::exchange(link_, nullptr));
+    runtime_->start_timer(
+        runtime_->now() + limits_.earlier_leader, [weak = std::weak_ptr{earlier_}] {
+          const auto earlier = weak.lock();
+          if (earlier == nullptr) return;
+          const std::shared_ptr<Link> oldest = std::move(earlier->front());  // its calls end last
+          earlier->pop_front();
+        });
   }
   leader_ = leader;
   if (leader) link_ = std::make_shared<Link>(Link{.peer = port_->connect_to(*leader)});

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 
@@ -44,6 +45,8 @@ class LeaderPeer {
   LeaderPeerLimits limits_;
   std::optional<Server> leader_ = {};
   std::shared_ptr<Link> link_ = {};
+  using Links = std::deque<std::shared_ptr<Link>>;
+  std::shared_ptr<Links> earlier_ = std::make_shared<Links>();  ///< oldest first
 };
 
 }  // namespace proa

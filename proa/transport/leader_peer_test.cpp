@@ -214,5 +214,17 @@ TEST_F(LeaderPeerTest, CallsToAnEarlierLeaderEndSoonWithAnUnknownOutcome) {
   EXPECT_EQ(answers[0].error().outcome, Outcome::unknown);
 }
 
+// A link that outlived its owner would keep the runtime alive.
+TEST_F(LeaderPeerTest, CallsToAnEarlierLeaderEndWithThePeer) {
+  follow(kLeader);
+  on_loop([this] {
+    peer->call(kKind, {}, 10s,
+               [this](Result<SharedBytes> got) { answers.push_back(std::move(got)); });
+    peer->follow(std::nullopt);
+    peer.reset();
+    EXPECT_EQ(answers.size(), 1U);
+  });
+}
+
 }  // namespace
 }  // namespace proa
