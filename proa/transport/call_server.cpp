@@ -62,9 +62,9 @@ class CallInbound final : public CallConnectionOwner,
   const std::string& remote() const { return connection_->remote(); }
 
   bool takes_frames() const override {
-    return open_calls_ < server_->options.open_calls_max &&
-           open_bytes_ < server_->options.open_bytes_max &&
-           connection_->unsent_bytes() < kUnsentBytesMax;
+    const bool has_room = open_calls_ == 0 || (open_calls_ < server_->options.open_calls_max &&
+                                               open_bytes_ < server_->options.open_bytes_max);
+    return has_room && connection_->unsent_bytes() < kUnsentBytesMax;
   }
 
   Result<void> on_hello(const CallHello& theirs) override {

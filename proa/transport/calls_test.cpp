@@ -167,6 +167,15 @@ TEST_F(Calls, AreRefusedBeyondTheLimitsOfNumberAndSize) {
   EXPECT_EQ(heard, "busy command_too_large shutdown? shutdown? ");
 }
 
+TEST_F(Calls, AreTakenOneByOneWithLimitsOfZero) {
+  serve({.open_calls_max = 0, .open_bytes_max = 0, .connections_max = 0});
+  connect();
+  call(kEcho, "1");
+  call(kEcho, "2");
+  settle();
+  EXPECT_EQ(heard, "1 2 ");
+}
+
 TEST_F(Calls, WaitWhileTheServerHasTooManyOpenCalls) {
   serve({.open_calls_max = 2});
   connect();

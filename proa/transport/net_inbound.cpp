@@ -60,8 +60,9 @@ void NetInbound::read_on() {
 }
 
 bool NetInbound::reads_ahead() const {
-  return !refused_ && open_.size() < net_->options.read_ahead_requests &&
-         open_bytes_ < net_->options.read_ahead_bytes && unsent_.bytes() < kUnsentBytesMax;
+  const bool has_room = open_.empty() || (open_.size() < net_->options.read_ahead_requests &&
+                                          open_bytes_ < net_->options.read_ahead_bytes);
+  return !refused_ && has_room && unsent_.bytes() < kUnsentBytesMax;
 }
 
 void NetInbound::read_on_later() {

@@ -173,6 +173,15 @@ TEST_F(NetInbounds, StopReadingFromAPeerThatDoesNotReadItsReplies) {
   EXPECT_EQ(done, 10000U);
 }
 
+TEST_F(NetInbounds, TakeOneRequestAtATimeWithLimitsOfZero) {
+  restart({.connections_max = 0, .read_ahead_requests = 0, .read_ahead_bytes = 0});
+  Client go = client();
+  send(go, timeout_now() + timeout_now());
+  ASSERT_EQ(at_b.requests.size(), 1U);
+  answer_timeout_now(0);
+  EXPECT_EQ(at_b.requests.size(), 2U);
+}
+
 TEST_F(NetInbounds, RefuseARequestThatExceedsTheLimit) {
   restart({.request_bytes_max = 3000});
   append(1, 1, 2000);

@@ -62,7 +62,7 @@ void SplitStreams::Inner::stop_listening(Side side) {
 }
 
 void SplitStreams::Inner::accept(std::unique_ptr<Stream> stream) {
-  if (undecided.size() >= options.undecided_max) {
+  if (!undecided.empty() && undecided.size() >= options.undecided_max) {
     drop(undecided.begin()->first, "too many connections have sent nothing");
   }
   const std::uint64_t number = arrived++;

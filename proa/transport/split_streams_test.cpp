@@ -75,5 +75,15 @@ TEST_F(SplitPort, ClosesConnectionsWithoutAFirstByteAndTheOldestOfTooMany) {
   EXPECT_FALSE(idle[4]->read_some(buffer));
 }
 
+TEST_F(SplitPort, KeepsOneConnectionWithoutAFirstByteWithALimitOfZero) {
+  SplitStreams other{runtime, layer("c"), {.undecided_max = 0}};
+  CallServer calls{runtime, other.calls(), {}};
+  ASSERT_TRUE(calls.start());
+  const std::unique_ptr<Stream> idle = network.open({"c"});
+  runtime->settle();
+  std::array<std::byte, 1> buffer{};
+  EXPECT_TRUE(idle->read_some(buffer));
+}
+
 }  // namespace
 }  // namespace proa

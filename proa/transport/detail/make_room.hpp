@@ -17,7 +17,7 @@ template <class Connection, class Context>
 void make_room(std::map<std::uint64_t, std::shared_ptr<Connection>>& accepted,
                const Context& context) {
   const std::size_t most = context.options.connections_max;
-  if (accepted.size() < most) return;
+  if (accepted.empty() || accepted.size() < most) return;
   const auto idlest = std::ranges::min_element(
       accepted, {}, [](const auto& numbered) { return numbered.second->heard_at(); });
   context.log(LogLevel::warn, "connection from " + idlest->second->remote() +
