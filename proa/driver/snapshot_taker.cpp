@@ -209,9 +209,15 @@ void SnapshotTaker::on_view(std::shared_ptr<Job> job) {
 void SnapshotTaker::write(std::shared_ptr<Job> job) {
   if (!(*job->view)->is_copy()) {
     around_.applier.pause();
-    job->after_first_write = [runtime = parts_.runtime, resume = lifetime_.guard([this] {
-      around_.applier.resume();
-    })]() mutable { runtime->loop().post(std::move(resume)); };
+    // What a task posts to the loop arrives when the task ends, so another lane passes it on.
+    // That lane may be slow: the next snapshot may have paused the applier by then.
+    auto end_pause = lifetime_.guard([this, pause = ++pauses_] {
+      if (pause == pauses_) around_.applier.resume();
+    });
+    Fn<void()> resume = lane_task(parts_.runtime, [] {}, std::move(end_pause));
+    job->after_first_write = [&lane = around_.reader_lane, resume = std::move(resume)]() mutable {
+      lane.post(std::move(resume));
+    };
   }
   around_.snapshot_lane.post(lane_task(
       parts_.runtime,

@@ -49,6 +49,7 @@ class SnapshotTaker {
   /// All of these must outlive the taker.
   struct Surroundings {
     Applier& applier;
+    LaneExecutor& reader_lane;  ///< must outlive the snapshot lane
     LaneExecutor& snapshot_lane;
     Turn& turn;
   };
@@ -103,6 +104,7 @@ class SnapshotTaker {
   bool due_ = false;
   bool replaces_ = false;  ///< the next snapshot may end where the newest one does
   bool busy_ = false;
+  std::uint64_t pauses_ = 0;  ///< of the applier, so far
   Lifetime lifetime_;
 };
 

@@ -58,6 +58,27 @@ class GatedFsm final : public ValueFsm<std::int64_t> {
   Gate& gate_;
 };
 
+/// Its snapshots have two pieces, with the gate in between, and do not say that they are copies.
+class GatedSnapshots final : public Fsm {
+ public:
+  explicit GatedSnapshots(Gate& gate) : gate_(gate) {}
+  void apply(std::span<const Committed>, Responses&) override {}
+  Result<std::unique_ptr<Snapshot>> snapshot() override { return std::make_unique<Pieces>(gate_); }
+  Result<void> restore(ByteSource&) override { return {}; }
+
+ private:
+  struct Pieces final : Snapshot {
+    explicit Pieces(Gate& between) : gate(between) {}
+    Result<void> write_to(SnapshotSink& sink) override {
+      PROA_TRY(sink.write(view_of("first")));
+      gate.pass();
+      return sink.write(view_of("second"));
+    }
+    Gate& gate;
+  };
+  Gate& gate_;
+};
+
 class GatedLog final : public LogStore {
  public:
   explicit GatedLog(Gate& gate) : gate_(gate) {}
@@ -78,6 +99,7 @@ class GatedLog final : public LogStore {
 
 class ABlockedServer : public testing::Test {
  protected:
+  virtual std::shared_ptr<Fsm> new_fsm() { return std::make_shared<GatedFsm>(fsm_); }
   void SetUp() override {
     const auto transport = tcp_transport(make_runtime().value(), {}).value();
     const auto logs = std::make_shared<GatedLog>(disk_);
@@ -89,9 +111,7 @@ class ABlockedServer : public testing::Test {
         .servers = {{.id = config.local_id, .address = transport->local_address()}}};
     const Stores stores{.logs = *logs, .stable = *stable, .snapshots = *snapshots};
     ASSERT_TRUE(bootstrap_cluster(config, stores, cluster));
-    raft_ =
-        Raft::create(config, std::make_shared<GatedFsm>(fsm_), logs, stable, snapshots, transport)
-            .value();
+    raft_ = Raft::create(config, new_fsm(), logs, stable, snapshots, transport).value();
     ASSERT_TRUE(raft_->wait_leader().get());
     for (int quick = 0; quick < 10; ++quick)
       ASSERT_TRUE(apply().get());
@@ -123,6 +143,20 @@ class ABlockedServer : public testing::Test {
 TEST_F(ABlockedServer, EndsFuturesInTimeWhileTheDiskHangs) { expect_a_loop_that_goes_on(disk_); }
 
 TEST_F(ABlockedServer, EndsFuturesInTimeWhileACommandIsSlow) { expect_a_loop_that_goes_on(fsm_); }
+
+class ABlockedSnapshot : public ABlockedServer {
+  std::shared_ptr<Fsm> new_fsm() override { return std::make_shared<GatedSnapshots>(fsm_); }
+};
+
+TEST_F(ABlockedSnapshot, DelaysNoCommandAfterItsFirstWrite) {
+  fsm_.close();
+  auto taken = raft_->snapshot();
+  fsm_.wait_until_blocked();
+  EXPECT_TRUE(apply().get());
+  fsm_.open();
+  EXPECT_TRUE(std::move(taken).get());
+  EXPECT_TRUE(fsm_.opened_in_time()) << "the command waited for the whole snapshot";
+}
 
 }  // namespace
 }  // namespace proa
