@@ -129,11 +129,13 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   PeerLink* link_to(const core::PeerId& id);
   void name_published(core::Completion& completion) const;
   void complete(const core::Completion& completion);
-  void take(Call call);
-  void restore(RestoreCall call);
   SnapshotPoint snapshot_point() const;
   std::unique_ptr<Forwarders> new_forwarders();
   ResourceUse resource_use() const;
+
+  // driver_calls.cpp
+  void take(Call call);
+  void restore(RestoreCall call);
 
   // driver_followers.cpp
   std::optional<Error> refusal() const;

@@ -1,0 +1,48 @@
+// Calls of Raft, from the inbox to the parts that carry them out.
+#include <utility>
+
+#include "proa/driver/driver.hpp"
+#include "proa/driver/errors.hpp"
+
+namespace proa::driver {
+
+void Driver::take_calls() {
+  if (!running()) return;
+  for (Call& call : parts_.inbox->take_calls())
+    take(std::move(call));
+  request_turn();
+}
+
+void Driver::take(Call call) {
+  if (forwarders_ && forwarders_->calls.take(call)) return;
+  std::visit(
+      [this]<class C>(C& taken) {
+        if constexpr (std::is_same_v<C, ReloadCall>) {
+          static_cast<ReloadableConfig&>(parts_.config) = taken.config;
+          core_.reload(parts_.runtime->now(), taken.config);
+          writer_.reload(taken.config);
+          snapshot_taker_.reload(taken.config);
+        } else if constexpr (std::is_same_v<C, SnapshotCall>) {
+          snapshot_taker_.take(std::move(taken.promise));
+        } else if constexpr (std::is_same_v<C, OpenSnapshotCall>) {
+          snapshot_taker_.open(std::move(taken.id), std::move(taken.promise));
+        } else if constexpr (std::is_same_v<C, RestoreCall>) {
+          restore(std::move(taken));
+        } else {
+          if constexpr (std::is_same_v<C, VerifyCall>) {
+            parts_.config.metrics->increment(metric::kVerifyLeader, 1);
+          }
+          callers_.take(std::move(taken));
+        }
+      },
+      call);
+}
+
+void Driver::restore(RestoreCall call) {
+  if (!user_restore_.busy() && !snapshot_taker_.busy()) return user_restore_.start(std::move(call));
+  complete_at_turn_end<LogIndex>(
+      std::move(call.promise),
+      fail(busy_error("a snapshot is being taken or restored; try again")));
+}
+
+}  // namespace proa::driver
