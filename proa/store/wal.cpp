@@ -104,7 +104,10 @@ Result<bool> Wal::prepare_next_segment() {
   const bool is_full = !has_space && room < segment / 2;
   shared_->work.with([&](auto& work) { work.is_full = is_full; });
   if (is_ready || !has_space) return false;
-  return spares.prepare();
+  // An error leaves the log untouched, and the next call tries again. If the cause lasts, the write
+  // that needs the segment reports it.
+  const Result<bool> more = spares.prepare();
+  return more && *more;
 }
 
 /// One more stays free for snapshots, terms and the program's log.
@@ -161,7 +164,9 @@ Result<bool> Wal::write_one_footer() {
   if (!full) return false;
   store::Segment& segment = *full->segment;
   const std::vector<std::byte> footer = encode(full->footer, segment.header);
-  PROA_TRY(segment.file->write_at(segment.header.data_bytes, ByteView{footer}));
+  // The footer lies beyond the reserved space, so a full disk may refuse it. The batches are
+  // durable and in other blocks: the next start reads them and writes the footer again.
+  if (!segment.file->write_at(segment.header.data_bytes, ByteView{footer})) return true;
   PROA_TRY(segment.file->sync());
   shared_->work.with([](auto& work) { ++work.counters.footers; });
   return true;

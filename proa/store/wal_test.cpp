@@ -279,11 +279,7 @@ TEST(Wal, RemovesASpareThatDoesNotFitTheDisk) {
   ASSERT_TRUE(process.log.write({.entries = commands(1, 1, 3 << 20)}));
   const std::uint64_t used = disk->bytes_used();
   disk->options().capacity_bytes = used + (std::uint64_t{2} << 20);
-  Result<bool> more = true;
-  while (more && *more)
-    more = process.log.prepare();
-  ASSERT_FALSE(more);
-  EXPECT_EQ(more.error().code, Errc::io_error);
+  prepare_all(process.log);
   EXPECT_EQ(spares_on(disk), 0U);
   EXPECT_EQ(disk->bytes_used(), used);
 }

@@ -158,8 +158,9 @@ class Exhaustion::Life {
       if (all_.trace_.changes(i)) after.push_back(i);
       allowed_ = {*history_};
       if (after != *history_) allowed_.push_back(after);
-      if (auto done = process_->carry_out(*history_, i); !done) {
-        if (files_->crashed()) return false;
+      const Result<void> done = process_->carry_out(*history_, i);
+      if (files_->crashed()) return false;  // a step may ignore the error of an optional write
+      if (!done) {
         all_.violated("step " + std::to_string(i) + " fails: " + to_string(done.error()));
         return false;
       }
