@@ -78,5 +78,104 @@ TEST_F(WalOnFullDisk, StopsWhenAWriteNeedsASegmentThatDoesNotFit) {
   EXPECT_FALSE(log_->prepare());
 }
 
+TEST_F(WalOnFullDisk, KeepsNothingOfAnOversizedBatchThatDoesNotFit) {
+  for (const bool reserves : {true, false}) {
+    disk_ = std::make_shared<SimDisk>(testing::SimDiskOptions{.reserves = reserves}, 1);
+    start();
+    write(1, 3);
+    const std::uint64_t used = disk_->bytes_used();
+    leave_free(std::uint64_t{3} << 19);
+    ASSERT_FALSE(log_->write({.entries = commands(4, 1, std::size_t{2} << 20)}));
+    EXPECT_EQ(disk_->bytes_used(), used);
+    EXPECT_EQ(segments().size(), 1U);
+
+    restart();
+    ASSERT_TRUE(opened_) << opened_.error().detail;
+    EXPECT_EQ(last(), LogIndex{3});
+    write(4, 4);
+    stop();
+  }
+}
+
+// Given a segment without reserved space, in which a part of an oversized batch has filled the
+// disk.
+TEST_F(WalOnFullDisk, StartsAfterATornOversizedBatch) {
+  start();
+  write(1, 3);
+  ASSERT_TRUE(log_->write({.entries = commands(4, 1, std::size_t{1} << 20)}));
+  {
+    const auto torn = files_->open(path(1), OpenMode::write).value();
+    ASSERT_TRUE(torn->truncate(std::uint64_t{1} << 19));
+    ASSERT_TRUE(torn->sync());
+    ASSERT_TRUE(files_->open(kDirectory + "/sync-failed", OpenMode::create));
+  }
+  leave_free(0);
+
+  restart();
+  ASSERT_TRUE(opened_) << opened_.error().detail;
+  EXPECT_EQ(last(), LogIndex{3});
+  EXPECT_EQ(content(1).size(), kFirstBatch);
+  write(4, 6);
+  stop();
+  disk_->lose_everything_unsynced();
+  start();
+  EXPECT_EQ(log_->read({{1}, {6}}, SIZE_MAX).value().size(), 6U);
+}
+
+// A later write would extend a short block, and a power cut could then tear the batch in it.
+TEST_F(WalOnFullDisk, CompletesTheLastBlockOfASegmentThatGrows) {
+  start();
+  write(1, 1);
+  ASSERT_TRUE(files_->open(path(0), OpenMode::write).value()->truncate(kFirstBatch + kBlock / 2));
+  restart();
+  EXPECT_EQ(last(), LogIndex{1});
+  EXPECT_EQ(content(0).size(), kFirstBatch + kBlock);
+}
+
+TEST_F(WalOnFullDisk, CopiesOnlyTheBatchesOfASegmentAndKeepsItsSpace) {
+  for (const bool reserves : {true, false}) {
+    disk_ = std::make_shared<SimDisk>(testing::SimDiskOptions{.reserves = reserves}, 1);
+    start();
+    write(1, 3);
+    disk_->fail_after(1, testing::DiskFault::Kind::sync_error);
+    ASSERT_FALSE(log_->write({.entries = commands(4, 1, 10)}));
+    leave_free(0);
+
+    restart();
+    ASSERT_TRUE(opened_) << opened_.error().detail;
+    EXPECT_EQ(log_->counters().tails_copied, 1U);
+    EXPECT_EQ(content(0).size(), segment_bytes_);
+    stop();
+  }
+}
+
+// Goal: the copy is safe at every point. Method: end the start before each of its operations, cut
+// the power in several ways, and read the acknowledged entries.
+TEST_F(WalOnFullDisk, KeepsItsEntriesIfThePowerIsCutDuringTheCopy) {
+  constexpr std::uint64_t kOperationsMax = 16;
+  for (std::uint64_t seed = 0; seed < 20 * kOperationsMax; ++seed) {
+    SCOPED_TRACE(seed);
+    const bool reserves = seed / kOperationsMax % 2 == 0;
+    disk_ = std::make_shared<SimDisk>(testing::SimDiskOptions{.reserves = reserves}, seed);
+    start();
+    write(1, 3);
+    disk_->fail_after(1, testing::DiskFault::Kind::sync_error);
+    ASSERT_FALSE(log_->write({.entries = commands(4, 1, 10)}));
+    stop();
+    files_ = std::make_shared<SimFileSystem>(disk_);
+    files_->crash_after(1 + seed % kOperationsMax);
+    const bool has_opened = Wal(files_, kDirectory, {segment_bytes_}).open().has_value();
+    ASSERT_LE(files_->operations(), kOperationsMax);
+    stop();
+    disk_->cut_power();
+
+    start();
+    ASSERT_TRUE(opened_) << opened_.error().detail;
+    EXPECT_GE(last(), LogIndex{has_opened ? 4U : 3U});
+    EXPECT_EQ(log_->read({{1}, last()}, SIZE_MAX).value().size(), last().value);
+    stop();
+  }
+}
+
 }  // namespace
 }  // namespace proa

@@ -48,6 +48,8 @@ class Recovery {
   Result<void> make_durable();
   Result<void> copy_tail();
   Result<void> write_tail_to(const std::string& path);
+  Result<void> regain_space();
+  Result<void> extend_tail();
 
   const Segment& segment() const { return *log_.tail.segment; }
   bool is_last() const { return at_ + 1 == candidates_.size(); }
@@ -343,6 +345,7 @@ Result<void> Recovery::make_durable() {
   }
   PROA_TRY(files_.sync_directory(directory_));
   if (!sync_had_failed) return {};
+  if (log_.tail_copied) PROA_TRY(regain_space());
   PROA_TRY(files_.remove(failed_sync));
   return files_.sync_directory(directory_);
 }
@@ -353,6 +356,7 @@ Result<void> Recovery::copy_tail() {
   Segment& tail = *log_.tail.segment;
   const std::string copy = join(directory_, kCopy);
   const std::string path = join(directory_, tail.name);
+  PROA_TRY(tail.file->truncate(log_.tail.end));  // frees space for the copy
   if (auto written = write_tail_to(copy); !written) {
     (void)files_.remove(copy);  // frees its space if the disk is full
     return written;
@@ -367,14 +371,31 @@ Result<void> Recovery::write_tail_to(const std::string& path) {
   const Segment& tail = *log_.tail.segment;
   PROA_TRY(const auto file, files_.open(path, OpenMode::create));
   PROA_TRY(file->truncate(0));
-  for (std::uint64_t at = 0; at < tail.header.data_bytes; at += kCopyBytes) {
-    std::vector<std::byte> bytes(std::min(kCopyBytes, tail.header.data_bytes - at));
-    const std::uint64_t used =
-        std::min<std::uint64_t>(bytes.size(), log_.tail.end - std::min(log_.tail.end, at));
-    PROA_TRY(read_padded(*tail.file, at, std::span{bytes}.first(used)));
+  for (std::uint64_t at = 0; at < log_.tail.end; at += kCopyBytes) {
+    std::vector<std::byte> bytes(std::min(kCopyBytes, log_.tail.end - at));
+    PROA_TRY(read_padded(*tail.file, at, bytes));
     PROA_TRY(file->write_at(at, ByteView{bytes}));
   }
   return file->sync();
+}
+
+/// The copy ends with its last batch. If the disk has no space for the rest of the segment, the
+/// file grows with each write instead.
+Result<void> Recovery::regain_space() {
+  File& file = *log_.tail.segment->file;
+  if (!extend_tail()) PROA_TRY(file.truncate(log_.tail.end));
+  return file.sync();
+}
+
+Result<void> Recovery::extend_tail() {
+  File& file = *log_.tail.segment->file;
+  const std::uint64_t size = segment().header.data_bytes;
+  PROA_TRY(const bool reserved, file.reserve(size));
+  if (reserved) return {};
+  const std::vector<std::byte> zeros(kCopyBytes);
+  for (std::uint64_t at = log_.tail.end; at < size; at += kCopyBytes)
+    PROA_TRY(file.write_at(at, ByteView{zeros}.first(std::min(kCopyBytes, size - at))));
+  return {};
 }
 
 /// Zeroes the block after the log, so that a later start does not find the removed batch.
@@ -392,7 +413,7 @@ Result<void> Recovery::cut_torn_tail() {
   return tail.segment->file->write_at(tail.end, ByteView{block});
 }
 
-/// The segment of an oversized batch grows while it is written. If the process was killed during
+/// A segment without reserved space grows while it is written. If the process was killed during
 /// the write, the batch can be complete and its last block short. The next write would extend that
 /// block, and if it were torn, the batch would be lost. So the block is completed before the batch
 /// is reported.

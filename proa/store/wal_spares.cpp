@@ -67,8 +67,8 @@ std::string SpareSegments::new_name() {
   return std::to_string(number) + std::string(kSuffix);
 }
 
-Result<SpareSegments::Begun> SpareSegments::create() {
-  Begun begun{.spare = {.name = new_name()}};
+Result<SpareSegments::Begun> SpareSegments::create(std::uint64_t size) {
+  Begun begun{.spare = {.name = new_name()}, .size = size};
   PROA_TRY(begun.file, files_.open(join(directory_, begun.spare.name), OpenMode::create_new));
   return begun;
 }
@@ -76,15 +76,15 @@ Result<SpareSegments::Begun> SpareSegments::create() {
 /// Reserves the whole file if the file system can. Otherwise it writes the next zeros.
 Result<void> SpareSegments::take_space(Begun& begun, bool syncs) const {
   if (begun.bytes == 0) {
-    PROA_TRY(const bool reserved, begun.file->reserve(data_bytes_));
+    PROA_TRY(const bool reserved, begun.file->reserve(begun.size));
     begun.spare.written = !reserved;
-    if (reserved) begun.bytes = data_bytes_;
+    if (reserved) begun.bytes = begun.size;
     if (reserved) return {};
   }
-  const std::vector<std::byte> zeros(std::min(kStepBytes, data_bytes_ - begun.bytes));
+  const std::vector<std::byte> zeros(std::min(kStepBytes, begun.size - begun.bytes));
   PROA_TRY(begun.file->write_at(begun.bytes, ByteView{zeros}));
   begun.bytes += zeros.size();
-  if (!syncs && begun.bytes < data_bytes_) return {};
+  if (!syncs && begun.bytes < begun.size) return {};
   return begun.file->sync();
 }
 
@@ -94,22 +94,17 @@ Result<void> SpareSegments::take_space_or_remove(Begun& begun, bool syncs) const
   return taken;
 }
 
-Result<SpareSegments::Spare> SpareSegments::make() {
-  PROA_TRY(Begun begun, create());
-  while (begun.bytes < data_bytes_)
+Result<SpareSegments::Spare> SpareSegments::make(std::uint64_t size) {
+  PROA_TRY(Begun begun, create(size));
+  while (begun.bytes < size)
     PROA_TRY(take_space_or_remove(begun, /*syncs=*/false));
-  return std::move(begun.spare);
-}
-
-Result<SpareSegments::Spare> SpareSegments::make_empty() {
-  PROA_TRY(Begun begun, create());
   return std::move(begun.spare);
 }
 
 Result<bool> SpareSegments::prepare() {
   std::optional<Begun> begun = std::exchange(begun_, {});
   if (!begun) {
-    PROA_TRY(begun, create());
+    PROA_TRY(begun, create(data_bytes_));
   }
   PROA_TRY(take_space_or_remove(*begun, /*syncs=*/true));
   if (begun->bytes < data_bytes_) {

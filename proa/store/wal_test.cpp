@@ -288,7 +288,7 @@ TEST(Wal, RemovesACopyThatDoesNotFitTheDisk) {
   const auto disk = new_disk();
   {
     Process process(disk);
-    ASSERT_TRUE(process.log.write({.entries = commands(1, 3, 10)}));
+    ASSERT_TRUE(process.log.write({.entries = commands(1, 3, 3 * kBlock)}));  // most of the segment
     process.files->inject(
         {.at_operation = process.files->operations() + 2, .kind = DiskFault::Kind::sync_error});
     ASSERT_FALSE(process.log.write({.entries = commands(4, 1, 10)}));

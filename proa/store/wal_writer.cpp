@@ -242,7 +242,7 @@ Result<void> WalWriter::begin_segment(std::uint64_t bytes) {
   const bool oversized = needed > data_bytes_;
   if (oversized) header.data_bytes = needed;
 
-  PROA_TRY(const SpareSegments::Spare spare, spare_for(oversized));
+  PROA_TRY(const SpareSegments::Spare spare, spare_for(header.data_bytes));
   const std::string unnamed = join(directory_, spare.name);
   auto segment = std::make_shared<Segment>();
   segment->header = header;
@@ -274,12 +274,12 @@ Result<void> WalWriter::begin_segment(std::uint64_t bytes) {
   return {};
 }
 
-Result<SpareSegments::Spare> WalWriter::spare_for(bool oversized) {
-  if (oversized) return shared_.spares->make_empty();
+Result<SpareSegments::Spare> WalWriter::spare_for(std::uint64_t data_bytes) {
+  if (data_bytes > data_bytes_) return shared_.spares->make(data_bytes);
   if (auto ready = shared_.spares->take()) return *std::move(ready);
   if (tail_.segment != nullptr)
     shared_.work.with([](WalShared::Work& work) { ++work.counters.rolls_unprepared; });
-  return shared_.spares->make();
+  return shared_.spares->make(data_bytes);
 }
 
 Result<void> WalWriter::write_header(File& file, const SegmentHeader& header) const {

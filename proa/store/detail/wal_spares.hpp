@@ -13,7 +13,7 @@ namespace proa::store {
 
 /// Files that can become a segment. Each has its space: reserved or, where the file system cannot
 /// reserve, filled with zeros.
-/// Threads: find before all others; take, make and make_empty on the log lane, the others on the
+/// Threads: find before all others; take and make on the log lane, the others on the
 /// snapshot lane.
 class SpareSegments {
  public:
@@ -29,10 +29,9 @@ class SpareSegments {
   SpareSegments(FileSystem& files, std::string directory, std::uint64_t data_bytes)
       : files_(files), directory_(std::move(directory)), data_bytes_(data_bytes) {}
 
-  Result<void> find();          ///< lists existing spares; removes incomplete ones
-  std::optional<Spare> take();  ///< one that is ready
-  Result<Spare> make();         ///< creates one
-  Result<Spare> make_empty();   ///< creates an empty file
+  Result<void> find();                     ///< lists existing spares; removes incomplete ones
+  std::optional<Spare> take();             ///< one that is ready
+  Result<Spare> make(std::uint64_t size);  ///< creates one
   std::size_t ready() const;
 
   /// Takes the next step to make a spare ready. True: there is more to do.
@@ -47,6 +46,7 @@ class SpareSegments {
   struct Begun {
     Spare spare = {};
     std::unique_ptr<File> file = {};
+    std::uint64_t size = 0;   ///< of the complete file
     std::uint64_t bytes = 0;  ///< reserved or filled so far
   };
   struct Shared {
@@ -55,7 +55,7 @@ class SpareSegments {
   };
 
   std::string new_name();
-  Result<Begun> create();
+  Result<Begun> create(std::uint64_t size);
   Result<void> take_space(Begun& begun, bool syncs) const;  ///< the last zeros are always synced
   /// Removes the file after an error, to free its space if the disk is full.
   Result<void> take_space_or_remove(Begun& begun, bool syncs) const;

@@ -53,7 +53,7 @@ class WalWriter {
   Result<void> make_room(std::uint64_t bytes);
   Result<void> seal();
   Result<void> begin_segment(std::uint64_t bytes);
-  Result<SpareSegments::Spare> spare_for(bool oversized);
+  Result<SpareSegments::Spare> spare_for(std::uint64_t data_bytes);
   Result<void> write_header(File& file, const SegmentHeader& header) const;
   void release_unneeded();
   void publish_room();
