@@ -140,8 +140,8 @@ Result<std::unique_ptr<Raft>> open(Result<OpenOptions> options, std::shared_ptr<
   share_logger(*options);
   PROA_TRY(auto runtime, make_runtime(options->runtime));
   options->net.local_id = self->id;
-  TcpOptions tcp{.bind = self->address.value};
-  if (!options->bind.empty()) tcp = {.bind = options->bind, .advertise = self->address.value};
+  const std::string& listed = self->address.value;
+  const TcpOptions tcp{.bind = options->bind.empty() ? listed : options->bind, .advertise = listed};
   PROA_TRY(auto transport,
            tcp_transport(std::move(runtime), {.tcp = tcp,
                                               .net = options->net,

@@ -166,6 +166,31 @@ TEST(Open, ListensAtOneAddressAndTellsAnother) {
   EXPECT_NE(leader->address.value, "localhost:0");
 }
 
+// Followers dial the address that the leader tells, and under TLS its certificate must have that
+// host.
+TEST(Open, TellsTheHostNameOfItsAddressInTheCluster) {
+  detail::TemporaryDirectory directory;
+  OpenOptions options = single_server(directory / "data");
+  options.cluster.servers[0].address = {"localhost:0"};
+  const auto raft = open(options, std::make_shared<Counter>());
+  ASSERT_TRUE(raft) << to_string(raft.error());
+  const auto leader = (*raft)->wait_leader().get();
+  ASSERT_TRUE(leader) << to_string(leader.error());
+  EXPECT_THAT(leader->address.value, testing::StartsWith("localhost:"));
+  EXPECT_NE(leader->address.value, "localhost:0");
+}
+
+TEST(Open, RefusesAnAddressInTheClusterThatNamesNoHost) {
+  detail::TemporaryDirectory directory;
+  OpenOptions options = single_server(directory / "data");
+  for (const char* address : {"0.0.0.0:0", "[::]:0", ":0"}) {
+    options.cluster.servers[0].address = {address};
+    const auto raft = open(options, std::make_shared<Counter>());
+    ASSERT_FALSE(raft) << address;
+    EXPECT_THAT(raft.error().detail, HasSubstr("not advertisable"));
+  }
+}
+
 TEST(Open, UsesTheStreamLayerThatTheProgramPutsOverTcp) {
   detail::TemporaryDirectory directory;
   OpenOptions options = single_server(directory / "data");

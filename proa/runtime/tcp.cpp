@@ -69,9 +69,8 @@ Result<std::unique_ptr<StreamLayer>> tcp_stream_layer(std::shared_ptr<AsioRuntim
                                                       const TcpOptions& options) {
   PROA_TRY(const HostPort bind, parse_host_port(options.bind));
   // Checked before the port is bound.
-  if (options.advertise.empty() && is_unspecified(bind.host)) {
-    return not_advertisable(options.bind);
-  }
+  const bool advertises_bind = options.advertise.empty() || options.advertise == options.bind;
+  if (advertises_bind && is_unspecified(bind.host)) return not_advertisable(options.bind);
   const auto listener = std::make_shared<TcpListener>(runtime, options.connections_max);
   PROA_TRY(listener->bind(bind));
   PROA_TRY(ServerAddress address, advertised(options, *listener));

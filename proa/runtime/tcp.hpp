@@ -13,7 +13,7 @@ namespace proa {
 struct TcpOptions {
   /// The address to listen on, `host:port`. Port 0: any free port; empty host: every interface.
   std::string bind = "127.0.0.1:0";
-  /// The address at which other servers reach this one. Empty: the address in `bind`, which must
+  /// The address at which other servers reach this one. Empty: the IP address of `bind`, which must
   /// then name one interface. Port 0: the port that was bound.
   std::string advertise = {};
   /// Limit of accepted connections; further ones are closed at once and logged.
