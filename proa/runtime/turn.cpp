@@ -25,8 +25,11 @@ void Turn::run(const Sockets& sockets) {
 /// Runs only timers that were due before the last check of the sockets. A process that was paused
 /// since then must read the heartbeats in its sockets before its election deadline counts.
 void Turn::run_timers(std::optional<Instant> drained_at) {
-  if (timers_.earliest() == Instant::never()) return;
-  if (!drained_at && timers_.earliest() > boot_time()) return;
+  const Instant earliest = timers_.earliest();
+  if (earliest == Instant::never() || (!drained_at && earliest > boot_time())) {
+    turns_postponed_ = 0;  // a postponed timer may have been cancelled
+    return;
+  }
   if (!drained_at && ++turns_postponed_ < kTurnsTimersWait) return;
   turns_postponed_ = 0;
   timers_.run_due(drained_at.value_or(boot_time()));
