@@ -13,7 +13,7 @@ struct RuntimeOptions {
   std::shared_ptr<Logger> logger = {};  ///< nullptr: no log
   /// Threads for all lanes of this runtime, started when they are needed.
   std::size_t lane_threads_max = 8;
-  /// A task of the loop or of a lane that takes longer is logged.
+  /// A task of the loop or of a lane that takes longer is logged. Less than 1 ms counts as 1 ms.
   Duration stall_reported_after = std::chrono::seconds{1};
 };
 

@@ -21,7 +21,8 @@ struct TlsOptions {
   /// the address at which its server is reached, and a program that connects to this server only
   /// needs a certificate of one of the CAs. So set it if the CAs also sign for other programs.
   std::string server_name = {};
-  Duration reload_every = std::chrono::seconds{10};  ///< how often the files are read
+  /// How often the files are read. Less than 100 ms counts as 100 ms.
+  Duration reload_every = std::chrono::seconds{10};
 };
 
 /// The files `ca.crt`, `tls.crt` and `tls.key` of a directory, the names that `proa tls init` and

@@ -2,6 +2,7 @@
 
 #include <openssl/x509.h>
 
+#include <algorithm>
 #include <ctime>
 #include <utility>
 
@@ -12,6 +13,7 @@
 namespace proa::detail {
 namespace {
 
+constexpr Duration kPauseMin = std::chrono::milliseconds{100};  ///< between two reads
 constexpr Duration kWarnBefore = std::chrono::hours{14 * 24};
 constexpr Duration kWarnEvery = std::chrono::hours{24};
 
@@ -38,10 +40,10 @@ void TlsFilesWatch::stop() {
 
 void TlsFilesWatch::wait() {
   if (stopped_) return;
-  timer_ =
-      runtime_->start_timer(runtime_->now() + options_.reload_every, [weak = weak_from_this()] {
-        if (const auto self = weak.lock()) self->read();
-      });
+  const Duration pause = std::max(options_.reload_every, kPauseMin);
+  timer_ = runtime_->start_timer(runtime_->now() + pause, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->read();
+  });
 }
 
 void TlsFilesWatch::read() {

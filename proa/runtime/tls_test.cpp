@@ -304,5 +304,19 @@ TEST(Certificates, HaveOnlyNamesThatAHostCanHave) {
       make_server_certificate({.certificate = ca.certificate, .key = "none"}, {.name = "n"}));
 }
 
+// Timers run in the order of their times, so the line of the test's timer comes first.
+TEST_F(Tls, PausesBetweenTwoReadsOfItsFiles) {
+  TlsOptions options = good("n1");
+  options.reload_every = Duration{};
+  on_loop([this] {
+    runtime_->start_timer(runtime_->now() + std::chrono::milliseconds{99},
+                          [log = log_] { log->log(LogLevel::info, "a pause has passed"); });
+  });
+  layer_ = layer_with(options);
+  good("n1");
+  const std::string lines = log_->wait_for("new connections use the changed");
+  EXPECT_LT(lines.find("a pause has passed"), lines.find("new connections use the changed"));
+}
+
 }  // namespace
 }  // namespace proa

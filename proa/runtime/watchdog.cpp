@@ -4,6 +4,14 @@
 #include <utility>
 
 namespace proa::detail {
+namespace {
+
+constexpr Duration kPeriodMin = std::chrono::milliseconds{1};
+
+}  // namespace
+
+Watchdog::Watchdog(std::shared_ptr<Logger> logger, Duration period)
+    : logger_(std::move(logger)), period_(std::max(period, kPeriodMin)) {}
 
 Watchdog::~Watchdog() {
   const std::lock_guard lock(mutex_);

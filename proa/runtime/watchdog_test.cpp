@@ -56,6 +56,19 @@ TEST(WatchdogReports, AtDoublingIntervalsAndOnceAtTheEnd) {
   EXPECT_THAT(log->lines[4], HasSubstr("continues after a stall of about 9s"));
 }
 
+TEST(WatchdogReports, WithAPeriodOfAtLeastAMillisecond) {
+  for (const Duration period : {Duration{}, Duration{-1}}) {
+    const auto log = std::make_shared<Lines>();
+    Watchdog watchdog(log, period);
+    const auto lane = watchdog.watch("the log lane");
+    lane->begin();
+    watchdog.check();
+    watchdog.check();
+    ASSERT_THAT(log->lines, SizeIs(1));
+    EXPECT_THAT(log->lines[0], HasSubstr("for more than 1ms"));
+  }
+}
+
 TEST(WatchdogReports, NothingAboutADestroyedLane) {
   const auto log = std::make_shared<Lines>();
   Watchdog watchdog(log, std::chrono::seconds{1});

@@ -21,7 +21,7 @@ class TlsTestFiles {
   TlsOptions write(const std::string& server, const CertifiedKey& ca,
                    const CertificateOptions& certificate) {
     TlsOptions options = tls_files_in(directory_ / server);
-    options.reload_every = std::chrono::milliseconds{5};
+    options.reload_every = std::chrono::milliseconds{100};
     std::filesystem::create_directories(directory_ / server);
     const CertifiedKey made = make_server_certificate(ca, certificate).value();
     put(options.ca_file, ca.certificate);

@@ -20,8 +20,7 @@ namespace proa::detail {
 class Watchdog {
  public:
   /// Checks every `period` and reports a task that runs from one check to the next.
-  Watchdog(std::shared_ptr<Logger> logger, Duration period)
-      : logger_(std::move(logger)), period_(period) {}
+  Watchdog(std::shared_ptr<Logger> logger, Duration period);
   ~Watchdog();
 
   bool start();
