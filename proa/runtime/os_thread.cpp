@@ -1,6 +1,7 @@
 #include "proa/runtime/detail/os_thread.hpp"
 
 #include <csignal>
+#include <cstddef>
 #include <memory>
 #include <utility>
 
@@ -9,10 +10,24 @@
 namespace proa::detail {
 namespace {
 
+/// The usual default of glibc. That of musl, 128 KiB, is too small for a state machine.
+constexpr std::size_t kStackBytesMin = std::size_t{8} << 20;
+
 void* run_body(void* argument) {
   const std::unique_ptr<Fn<void()>> body(static_cast<Fn<void()>*>(argument));
   (*body)();
   return nullptr;
+}
+
+bool create_thread(pthread_t& thread, Fn<void()>* body) {
+  pthread_attr_t attributes = {};
+  if (::pthread_attr_init(&attributes) != 0) return false;
+  std::size_t stack_bytes = 0;
+  ::pthread_attr_getstacksize(&attributes, &stack_bytes);
+  if (stack_bytes < kStackBytesMin) ::pthread_attr_setstacksize(&attributes, kStackBytesMin);
+  const bool created = ::pthread_create(&thread, &attributes, run_body, body) == 0;
+  ::pthread_attr_destroy(&attributes);
+  return created;
 }
 
 }  // namespace
@@ -45,7 +60,7 @@ bool OsThread::start(const char* name, Fn<void()> body) {
   sigset_t before = {};
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_SETMASK, &all, &before);  // inherited by the new thread
-  started_ = ::pthread_create(&thread_, nullptr, run_body, argument.get()) == 0;
+  started_ = create_thread(thread_, argument.get());
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (!started_) return false;
   [[maybe_unused]] const Fn<void()>* run_by_thread = argument.release();

@@ -16,7 +16,8 @@ class OsThread {
   OsThread& operator=(const OsThread&) = delete;
   ~OsThread();
 
-  /// False: the system has no thread left. `name` has at most 15 characters.
+  /// False: the system has no thread left. `name` has at most 15 characters. The stack has at
+  /// least 8 MiB.
   bool start(const char* name, Fn<void()> body);
   void join();  ///< not on the thread itself
   /// Starts a thread that nothing waits for. Only for a system call that may take minutes and
