@@ -22,6 +22,16 @@ TEST(PostQueue, WakesALoopThatSleepsOnce) {
   EXPECT_EQ(wakes, 1);
 }
 
+TEST(PostQueueDeathTest, SaysWhatToDoWhenTooManyTasksWait) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto overfill = [] {
+    PostQueue queue;
+    for (int task = 0; task < (1 << 22); ++task)
+      queue.push([] {}, [] {});
+  };
+  EXPECT_DEATH(overfill(), "tasks wait for the loop.*limit the calls");
+}
+
 // A socket or a timer may wake the loop first. If the task then ends the runtime, a wake that is
 // still under way would write to a closed file.
 TEST(PostQueue, WaitsForAWakeWhoseTaskHasRun) {

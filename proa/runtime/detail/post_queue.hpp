@@ -14,9 +14,11 @@
 namespace proa::detail {
 
 /// The tasks that other threads post to the loop. The first post to a sleeping loop must wake it; a
-/// loop that is awake looks here before it sleeps. Senders limit the posts they have in flight (an
-/// inbox one, a lane one per task), so kPostsMax only catches a bug. Threads: push, push_all and
-/// wait_for_wakes from any, the rest on the loop.
+/// loop that is awake looks here before it sleeps. Proa's own senders limit the posts they have in
+/// flight (an inbox one, a lane one per task). A program that posts without a limit ends the
+/// process at kPostsMax: a post cannot fail, and its sender may hold a lock that the loop needs, so
+/// it cannot wait either. Threads: push, push_all and wait_for_wakes from any, the rest on the
+/// loop.
 class PostQueue {
  public:
   /// Calls `wake` if the loop sleeps. It holds no lock then, or the loop would wait again at once.
@@ -75,9 +77,13 @@ class PostQueue {
 
  private:
   static constexpr std::size_t kPostsMax = 1U << 22U;
+  static constexpr const char* kTooManyPosts =
+      "4,194,304 tasks wait for the loop, because the program adds callbacks (Future::then) or "
+      "posts faster than the loop runs them: limit the calls whose callback has not run yet, also "
+      "those refused as busy, and do not block in a callback";
 
   bool pushed() {
-    PROA_ASSERT(incoming_.size() < kPostsMax);
+    if (incoming_.size() >= kPostsMax) assert_failed(kTooManyPosts, __FILE__, __LINE__);
     has_incoming_.store(true, std::memory_order_relaxed);
     return asleep_.exchange(false);
   }
