@@ -247,7 +247,7 @@ void DiskFaults::operation_failed(std::size_t server, DiskFault::Kind kind) {
 }
 
 /// Whether a disk fault explains why the node stopped. The last failure of its process counts: a
-/// node survives a failed operation only if it belongs to a snapshot.
+/// node survives a failed operation only if it belongs to a snapshot, a footer or a spare segment.
 bool DiskFaults::count_stop(std::size_t server, const Error& why) {
   if (why.code == Errc::corrupt && corruptions_[server].made) {
     corruptions_[server].found = true;
