@@ -177,6 +177,16 @@ TEST_F(ClientCommands, IdleClientsAreDisconnected) {
   EXPECT_EQ(take_received(waiting), ":1\r\n");
 }
 
+TEST_F(ClientCommands, AClientThatQuitsAndDoesNotReadIsIdle) {
+  start({.idle_max = 10s});
+  Client& client = connect();
+  ask(client, "SETRANGE k 500000 x\r\n");
+  client.reads = false;
+  ask(client, "GET k\r\nQUIT\r\n");
+  run_for(21s);
+  EXPECT_THAT(ask(connect(), "CLIENT LIST\r\n"), Not(HasSubstr("id=1 ")));
+}
+
 TEST_F(ClientCommands, AClientThatIsPausedIsNotIdle) {
   start({.idle_max = 10s});
   Client& client = connect();

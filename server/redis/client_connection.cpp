@@ -368,6 +368,7 @@ void ClientConnection::finish() {
 }
 
 void ClientConnection::dismiss() {
+  if (std::exchange(is_dismissed_, true)) return;
   finish();
   Runtime& runtime = *session_.server->runtime;
   runtime.start_timer(runtime.now() + kAnswerLimit, [weak = weak_from_this()] {

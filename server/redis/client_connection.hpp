@@ -122,6 +122,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
 
   Wait wait_ = Wait::nothing;
   bool is_finishing_ = false;    ///< see finish()
+  bool is_dismissed_ = false;    ///< see dismiss()
   bool input_ended_ = false;     ///< no more bytes arrive
   bool client_is_gone_ = false;  ///< replies cannot be sent and are dropped
   bool flush_is_scheduled_ = false;
