@@ -141,6 +141,14 @@ TEST_F(ClientCommands, ReplyTurnsRepliesOff) {
   EXPECT_EQ(ask(client, "CLIENT REPLY x\r\n"), "-ERR syntax error\r\n");
 }
 
+TEST_F(ClientCommands, ReplySkipEndsWithARequestThatIsTooLarge) {
+  start({.request = {.argument_bytes = 10}});
+  Client& client = connect();
+  const std::string large = "*2\r\n$4\r\nECHO\r\n$20000\r\n" + std::string(20000, 'x') + "\r\n";
+  EXPECT_EQ(ask(client, "CLIENT REPLY SKIP\r\n" + large + "ECHO a\r\nECHO b\r\n"),
+            "$1\r\na\r\n$1\r\nb\r\n");
+}
+
 TEST_F(ClientCommands, AnswerAsRedis) {
   start();
   Client& client = connect();

@@ -136,6 +136,7 @@ bool ClientConnection::handle(const resp::Request& request) {
   runs_alone_ = false;
   if (!request.refusal.empty()) {
     refuse_command(request.refusal);
+    session_.advance_reply_mode();
     return true;
   }
   const Arguments arguments = request.arguments;
@@ -154,8 +155,7 @@ bool ClientConnection::handle(const resp::Request& request) {
     if (!run(*chosen.command, arguments)) return false;
     ++session_.server->counters.commands;
   }
-  if (session_.replies == ReplyMode::skip) session_.replies = ReplyMode::on;
-  if (session_.replies == ReplyMode::skip_next) session_.replies = ReplyMode::skip;
+  session_.advance_reply_mode();
   return true;
 }
 

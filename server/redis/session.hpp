@@ -120,6 +120,11 @@ struct Session {
   std::string reply = {};          ///< a local command writes its reply here
   Fn<void(ReplyDone)> later = {};  ///< or sets this, which is called and gives the reply later
   resp::ReplyWriter writer() { return {protocol, reply}; }
+  /// After each request, also a refused one.
+  void advance_reply_mode() {
+    if (replies == ReplyMode::skip) replies = ReplyMode::on;
+    if (replies == ReplyMode::skip_next) replies = ReplyMode::skip;
+  }
   void forget_watched() {
     watched.clear();
     watched_bytes = 0;
