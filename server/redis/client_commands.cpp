@@ -166,6 +166,8 @@ void run_client_pause(Session& session, Arguments arguments) {
   const Instant until = now + std::chrono::milliseconds{*timeout};
   ClientPause& pause = server->pause;
   const bool is_paused = now < pause.until;  // a second pause only makes it longer and stricter
+  // The last pause may be over although its timer, which is cancelled below, has not run yet.
+  if (!is_paused) end_pause(*server);
   pause.only_writes = only_writes && (!is_paused || pause.only_writes);
   pause.until = is_paused ? std::max(pause.until, until) : until;
   server->runtime->cancel_timer(pause.timer);  // so that many calls leave one timer

@@ -131,6 +131,22 @@ TEST_F(ClientCommands, PauseMayDelayOnlyWrites) {
   EXPECT_EQ(ask(client, "CLIENT PAUSE 1 x\r\n"), "-ERR CLIENT PAUSE mode must be WRITE or ALL\r\n");
 }
 
+// The second pause waits for the end of the first one, and begins before the read goes on.
+TEST_F(ClientCommands, APauseOfWritesDoesNotDelayAReadFromAnEarlierPause) {
+  start();
+  Client& client = connect();
+  Client& reader = connect();
+  Client& writer = connect();
+  send(client, "CLIENT PAUSE 1000 ALL\r\nCLIENT PAUSE 60000 WRITE\r\n");
+  send(reader, "GET k\r\n");
+  send(writer, "SET k 1\r\n");
+  run_for(1s);
+  answer();
+  EXPECT_EQ(take_received(client), "+OK\r\n+OK\r\n");
+  EXPECT_EQ(take_received(reader), "$-1\r\n");
+  EXPECT_EQ(take_received(writer), "");
+}
+
 TEST_F(ClientCommands, ReplyTurnsRepliesOff) {
   start();
   Client& client = connect();

@@ -91,7 +91,7 @@ bool ClientConnection::wait_is_over() const {
     case Wait::replies:
       return unanswered() == 0;
     case Wait::pause:
-      return session_.server->runtime->now() >= session_.server->pause.until;
+      return !is_paused(*paused_);
   }
   return true;
 }
@@ -150,7 +150,10 @@ bool ClientConnection::handle(const resp::Request& request) {
   if (!error.empty()) {
     refuse_command(error, chosen.command);
   } else {
-    if (is_paused(*chosen.command)) return wait_for(Wait::pause);
+    if (is_paused(*chosen.command)) {
+      paused_ = chosen.command;
+      return wait_for(Wait::pause);
+    }
     session_.last_command = chosen.command->name;
     if (!run(*chosen.command, arguments)) return false;
     ++session_.server->counters.commands;

@@ -121,10 +121,11 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::size_t counted_bytes_ = 0;  ///< part of ServerContext::client_bytes
 
   Wait wait_ = Wait::nothing;
-  bool is_finishing_ = false;    ///< see finish()
-  bool is_dismissed_ = false;    ///< see dismiss()
-  bool input_ended_ = false;     ///< no more bytes arrive
-  bool client_is_gone_ = false;  ///< replies cannot be sent and are dropped
+  const CommandSpec* paused_ = nullptr;  ///< the command that waits, with Wait::pause
+  bool is_finishing_ = false;            ///< see finish()
+  bool is_dismissed_ = false;            ///< see dismiss()
+  bool input_ended_ = false;             ///< no more bytes arrive
+  bool client_is_gone_ = false;          ///< replies cannot be sent and are dropped
   bool flush_is_scheduled_ = false;
 };
 
