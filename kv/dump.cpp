@@ -184,7 +184,7 @@ class StringReader {
 
 SharedBytes dump_of(ByteView value) {
   ByteWriter bytes;
-  bytes.reserve(value.size() + 16);
+  bytes.reserve(value.size() + kDumpFramingBytesMax);
   bytes.byte(kString);
   if (!put_integer(bytes, text_of(value))) {
     put_length(bytes, value.size());

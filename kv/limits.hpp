@@ -9,6 +9,8 @@ namespace proa::kv {
 
 inline constexpr std::size_t kKeyBytesMax = std::size_t{64} << 10;
 inline constexpr std::size_t kValueBytesMax = std::size_t{32} << 20;
+/// A dump is longer than its value by at most this: type, length, version and checksum.
+inline constexpr std::size_t kDumpFramingBytesMax = 16;
 inline constexpr std::size_t kKeysPerCommandMax = std::size_t{1} << 20;
 inline constexpr std::size_t kStepsPerTransactionMax = std::size_t{1} << 16;
 /// Of an encoded command. Below the default of Config::command_bytes_max, so that Raft accepts it.

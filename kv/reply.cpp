@@ -135,7 +135,7 @@ Result<StepReply> get_one(ByteReader& from, std::uint8_t kind, const SharedBytes
       return StepReply{static_cast<std::int64_t>(value)};
     }
     case Kind::value: {
-      PROA_TRY(const ByteView value, from.string(kValueBytesMax));
+      PROA_TRY(const ByteView value, from.string(kValueBytesMax + kDumpFramingBytesMax));
       return StepReply{SharedBytes{whole.owner(), value}};
     }
     case Kind::refusal: {

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "kv/detail/dump.hpp"
+#include "kv/limits.hpp"
+
 namespace proa::kv {
 namespace {
 
@@ -30,6 +33,13 @@ TEST(ReplyEncoding, RefusesMalformedReplies) {
         std::string_view{"\7\2\0\0\0\0", 6}, std::string_view{"\7\1\5", 3}}) {
     EXPECT_FALSE(decode_reply(SharedBytes::copy_of(bytes)));
   }
+}
+
+TEST(ReplyEncoding, DecodesTheDumpOfTheLargestValue) {
+  const Reply dump = dump_of(view_of(std::string(kValueBytesMax, 'x')));
+  const auto decoded = decode_reply(encode_reply(dump));
+  ASSERT_TRUE(decoded) << decoded.error().detail;
+  EXPECT_TRUE(*decoded == dump);
 }
 
 }  // namespace

@@ -238,5 +238,16 @@ TEST_F(ClientCommands, AValueOverTheLimitIsRefusedAndTheConnectionStaysOpen) {
   EXPECT_FALSE(client.ended);
 }
 
+TEST_F(ClientCommands, TheDumpOfTheLargestValueCanBeRestored) {
+  start({.request = {.argument_bytes = 20000}});
+  Client& client = connect();
+  ask(client, "SETRANGE k 19999 x\r\n");
+  const std::string dump = ask(client, "DUMP k\r\n");
+  EXPECT_EQ(ask(client, "*4\r\n$7\r\nrestore\r\n$1\r\nl\r\n$1\r\n0\r\n" + dump), "+OK\r\n");
+  EXPECT_EQ(ask(client, "STRLEN l\r\n"), ":20000\r\n");
+  EXPECT_THAT(ask(client, "*4\r\n$5\r\nSETEX\r\n$1\r\nl\r\n$1\r\n9\r\n" + dump),
+              HasSubstr("-ERR string exceeds maximum allowed size"));
+}
+
 }  // namespace
 }  // namespace proa::server

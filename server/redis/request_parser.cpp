@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "kv/integer.hpp"
+#include "kv/limits.hpp"
+#include "proa/base/detail/ascii.hpp"
 
 namespace proa::resp {
 namespace {
@@ -95,13 +97,21 @@ Result<bool> RequestParser::read_argument_length(ByteView unread) {
   return true;
 }
 
+/// For the next argument. The dump in `RESTORE key ttl dump` is longer than its value.
+std::size_t RequestParser::argument_bytes_max(ByteView unread) const {
+  if (arguments_.size() != 3) return limits_.argument_bytes;
+  const ByteView name = unread.subspan(arguments_.front().offset, arguments_.front().bytes);
+  const bool is_dump = equal_ignoring_case(text_of(name), "RESTORE");
+  return limits_.argument_bytes + (is_dump ? kv::kDumpFramingBytesMax : 0);
+}
+
 Result<bool> RequestParser::read_argument(ByteView unread) {
   PROA_TRY(const bool has_length, read_argument_length(unread));
   if (!has_length) return false;
-  if (*argument_bytes_ > limits_.argument_bytes) {
+  if (*argument_bytes_ > limits_.argument_bytes && *argument_bytes_ > argument_bytes_max(unread)) {
     refusal_ = "ERR string exceeds maximum allowed size (proto-max-bulk-len): it has " +
                std::to_string(*argument_bytes_) + " bytes, allowed are " +
-               std::to_string(limits_.argument_bytes);
+               std::to_string(argument_bytes_max(unread));
   } else if (at_ + *argument_bytes_ > limits_.request_bytes) {
     refusal_ = "ERR the request is longer than " + std::to_string(limits_.request_bytes) +
                " bytes; send several";

@@ -54,6 +54,7 @@ class RequestParser {
   Result<bool> read_count(ByteView unread);
   Result<bool> read_argument(ByteView unread);
   Result<bool> read_argument_length(ByteView unread);
+  std::size_t argument_bytes_max(ByteView unread) const;
   Result<std::optional<std::string_view>> line(ByteView unread, const char* too_big);
   Request finish(const SharedBytes& unread);
   Outcome skip(ByteView unread);
