@@ -99,6 +99,12 @@ bool ClientConnection::execute_transaction() {
     reply_error("EXECABORT Transaction discarded because of previous errors.");
     return true;
   }
+  if (session_.watch_has_failed) {
+    end_transaction();
+    session_.writer().nil_array();
+    reply_encoded(std::exchange(session_.reply, {}));
+    return true;
+  }
   std::vector<QueuedCommand>& commands = session_.transaction->commands;
   const bool has_local = !std::ranges::all_of(commands, is_step);
   if (in_flight(Route::read) > 0) return wait_for(Wait::reads);
@@ -217,7 +223,10 @@ void ClientConnection::on_watched(Watching& watching, std::size_t position,
     watching.failures.push_back(std::move(reply));
   }
   if (--watching.unanswered > 0) return;
-  if (!watching.failures.empty()) return watching.done(std::move(watching.failures.front()));
+  if (!watching.failures.empty()) {
+    session_.watch_has_failed = true;
+    return watching.done(std::move(watching.failures.front()));
+  }
   std::ranges::move(watching.keys, std::back_inserter(session_.watched));
   watching.done(kv::Reply{kv::Ok{}});
 }

@@ -114,6 +114,7 @@ struct Session {
   std::optional<Transaction> transaction = {};
   std::vector<WatchedByClient> watched = {};
   std::size_t watched_bytes = 0;
+  bool watch_has_failed = false;  ///< EXEC then replies as if a watched key had changed
   ReplyMode replies = ReplyMode::on;
   bool quits = false;  ///< close the connection once all requests are answered
 
@@ -128,6 +129,7 @@ struct Session {
   void forget_watched() {
     watched.clear();
     watched_bytes = 0;
+    watch_has_failed = false;
   }
 };
 

@@ -169,15 +169,30 @@ TEST_F(TransactionTest, RequestsAfterWatchWaitForItsReply) {
   EXPECT_EQ(take_received(client), "+OK\r\n+OK\r\n$1\r\n1\r\n");
 }
 
-TEST_F(TransactionTest, WatchesNothingIfTheReplicaFails) {
+// A client that sends a pipeline sees the error of WATCH too late.
+TEST_F(TransactionTest, IsNotExecutedAfterAWatchThatFailed) {
   start();
   Client& client = connect();
-  send(client, "WATCH a b\r\n");
+  send(client, "WATCH a b\r\nMULTI\r\nINCR a\r\nEXEC\r\n");
   for (Read& one : std::exchange(replica->reads, {}))
     one.done(refused(Errc::not_leader, "no leader"));
   settle();
-  EXPECT_EQ(take_received(client), "-CLUSTERDOWN not executed: no leader\r\n");
-  EXPECT_EQ(ask(client, "MULTI\r\nPING\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n+PONG\r\n");
+  answer();
+  EXPECT_EQ(take_received(client),
+            "-CLUSTERDOWN not executed: no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
+  EXPECT_EQ(ask(client, "MULTI\r\nINCR a\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
+}
+
+TEST_F(TransactionTest, ForgetsAWatchThatFailedAsItForgetsWatchedKeys) {
+  start();
+  Client& client = connect();
+  for (const std::string_view forget : {"UNWATCH\r\n", "MULTI\r\nDISCARD\r\n", "RESET\r\n"}) {
+    send(client, "WATCH a\r\n");
+    for (Read& one : std::exchange(replica->reads, {}))
+      one.done(refused(Errc::busy, "full"));
+    ask(client, forget);
+    EXPECT_EQ(ask(client, "MULTI\r\nPING\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n+PONG\r\n");
+  }
 }
 
 }  // namespace
