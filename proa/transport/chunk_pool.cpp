@@ -30,6 +30,7 @@ ChunkPool::Chunk ChunkPool::take(std::size_t bytes) {
 
 /// Keeps the newest chunks: their size is the likeliest to be needed next.
 void ChunkPool::give_back(FreeList& list, Free chunk) {
+  if (chunk.bytes > kKeptBytesMax) return;
   Free surplus;  // freed outside the lock
   list.with([&](std::vector<Free>& free) {
     if (free.size() == kFreeMax) {

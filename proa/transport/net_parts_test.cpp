@@ -99,6 +99,41 @@ TEST(ReceiveBuffer, HasRoomForTheNextBurstInOneRead) {
   }
 }
 
+TEST(ReceiveBuffer, ReleasesALargeChunkOnceItIsEmpty) {
+  ReceiveBuffer buffer(64);
+  const std::size_t bytes = std::size_t{9} << 20;
+  receive(buffer, std::string(bytes, 'x') + "rest");
+  const std::weak_ptr chunk = buffer.unread().owner();
+  buffer.take(bytes, Taken::kept);
+  EXPECT_EQ(text_of(buffer.unread()), "rest");
+
+  buffer.take(4, Taken::kept);
+  EXPECT_TRUE(chunk.expired());
+  receive(buffer, "next");
+  EXPECT_EQ(text_of(buffer.unread()), "next");
+}
+
+TEST(ReceiveBuffer, KeepsItsChunkBetweenMessagesOfAboutAMebibyte) {
+  ReceiveBuffer buffer(64);
+  const std::string message(1'200'000, 'x');
+  for (int i = 0; i < 10; ++i) {
+    receive(buffer, message);
+    const std::weak_ptr chunk = buffer.unread().owner();
+    buffer.take(message.size(), Taken::kept);
+    EXPECT_FALSE(chunk.expired());
+  }
+}
+
+TEST(ChunkPool, KeepsNoLargeChunk) {
+  constexpr std::size_t kMebibyte = std::size_t{1} << 20;
+  ChunkPool pool;
+  pool.take(4 * kMebibyte).memory.reset();
+  pool.take(9 * kMebibyte).memory.reset();
+
+  EXPECT_EQ(pool.take(8 * kMebibyte).bytes, 8 * kMebibyte);
+  EXPECT_EQ(pool.take(3 * kMebibyte).bytes, 4 * kMebibyte);
+}
+
 // ---- SendQueue ----
 
 wire::EncodedMessage message_of(std::string_view text, std::size_t piece_bytes) {

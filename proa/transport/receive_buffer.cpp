@@ -10,6 +10,8 @@ namespace {
 constexpr std::size_t kBurstBytesMax = std::size_t{1} << 20;
 constexpr std::size_t kBurstsPerChunk = 4;
 constexpr std::size_t kBurstDecay = 16;  // each smaller burst takes off one sixteenth
+static_assert(kBurstsPerChunk * kBurstBytesMax <= ChunkPool::kKeptBytesMax,
+              "steady traffic must reuse its chunks");
 }  // namespace
 
 // A burst that does not fit costs a second read and a copy. The unused end of a chunk costs
@@ -53,6 +55,10 @@ void ReceiveBuffer::take(std::size_t bytes, Taken how) {
   PROA_ASSERT(bytes <= unread_bytes());
   begin_ += bytes;
   if (how == Taken::kept) shared_ = true;
+  if (begin_ == end_ && chunk_.bytes > ChunkPool::kKeptBytesMax) {
+    chunk_ = {};
+    begin_ = end_ = 0;
+  }
 }
 
 }  // namespace proa

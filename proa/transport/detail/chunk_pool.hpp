@@ -18,6 +18,8 @@ class ChunkPool {
     std::size_t bytes = 0;
   };
   static constexpr std::size_t kFreeMax = 2;  ///< unused chunks that the pool keeps
+  /// A larger chunk is freed with its last reference, so that an idle connection does not hold it.
+  static constexpr std::size_t kKeptBytesMax = std::size_t{4} << 20;
 
   ChunkPool() : free_(std::make_shared<Guarded<std::vector<Free>>>()) {}
 
