@@ -5,7 +5,8 @@ proa_library(server_redis
           command_facts.hpp command_syntax.hpp command_table.hpp data_commands.hpp error_text.hpp
           local_commands.hpp outbox.hpp query_in_log.hpp redis_server.hpp redis_server_options.hpp reply_parser.hpp
           reply_queue.hpp reply_writer.hpp request_parser.hpp session.hpp
-  SOURCES client_commands.cpp client_connection.cpp client_description.cpp client_transaction.cpp
+  SOURCES client_closing.cpp client_commands.cpp client_connection.cpp client_description.cpp
+          client_transaction.cpp
           command_arguments.cpp command_commands.cpp command_facts.cpp command_syntax.cpp
           command_table.cpp config_commands.cpp connection_commands.cpp dump_commands.cpp
           error_text.cpp expiry_commands.cpp info.cpp key_commands.cpp outbox.cpp redis_server.cpp

@@ -19,9 +19,6 @@ constexpr std::size_t kReadBatchBytesMax = std::size_t{1} << 20;
 /// Such a request begins with POST or soon has the line `Host:`.
 bool is_http(ByteView word) { return same_word(word, "POST") || same_word(word, "Host:"); }
 
-/// How long a client that is disconnected may take to read its replies.
-constexpr Duration kAnswerLimit = std::chrono::seconds{10};
-
 /// These run at once, also in a transaction.
 bool ends_transaction(const CommandSpec& command) {
   return command.name == "quit" || command.name == "reset";
@@ -47,6 +44,10 @@ void ClientConnection::await_bytes() {
 }
 
 void ClientConnection::on_readable() {
+  if (is_finishing_) {
+    discard_input();
+    return flush_later();
+  }
   session_.active_at = session_.server->runtime->now();
   const auto arrived = stream_->read_some(received_.space());
   if (arrived) {
@@ -332,8 +333,13 @@ void ClientConnection::flush() {
     write_replies();
     if (!outbox_.empty()) stream_.await_room<&ClientConnection::flush>(weak_from_this());
   } while (outbox_.empty() && replies_.is_next_known());
-  if (is_finishing_ && replies_.empty() && outbox_.empty()) return end();
   count_memory();
+  if (is_finishing_ && !input_ended_) await_bytes();
+  if (is_finishing_ && replies_.empty() && outbox_.empty()) {
+    if (input_ended_) return end();
+    if (!std::exchange(awaits_delivery_, true)) end_once_delivered(session_.server->runtime->now());
+    return;
+  }
   wait_is_over() ? handle_requests() : submit_batches();
 }
 
@@ -361,46 +367,6 @@ void ClientConnection::count_memory() {
   std::uint64_t& all = session_.server->client_bytes;
   all -= std::exchange(counted_bytes_, memory());
   all += counted_bytes_;
-}
-
-// ---- The end of the connection ----
-
-void ClientConnection::finish() {
-  is_finishing_ = true;
-  flush_later();
-}
-
-void ClientConnection::dismiss() {
-  if (std::exchange(is_dismissed_, true)) return;
-  finish();
-  Runtime& runtime = *session_.server->runtime;
-  runtime.start_timer(runtime.now() + kAnswerLimit, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (self != nullptr && self->stream_.is_open()) self->end();
-  });
-}
-
-void ClientConnection::refuse(std::string_view error) {
-  reply_error(error);
-  finish();
-}
-
-void ClientConnection::close() {
-  stream_.close();
-  session_.server->client_bytes -= std::exchange(counted_bytes_, 0);
-  closed_ = {};
-}
-
-void ClientConnection::log_end(const Error& error) const {
-  session_.server->log(LogLevel::debug,
-                       "client " + session_.remote + " has disconnected: " + error.detail);
-}
-
-void ClientConnection::end() {
-  const auto self = shared_from_this();
-  Fn<void()> closed = std::exchange(closed_, {});
-  close();
-  if (closed) closed();
 }
 
 }  // namespace proa::server

@@ -101,6 +101,10 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void flush();
   void write_replies();
   void count_memory();
+
+  // In client_closing.cpp.
+  bool discard_input();
+  void end_once_delivered(Instant written_at);
   void log_end(const Error& error) const;
   void end();
 
@@ -127,6 +131,10 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool input_ended_ = false;             ///< no more bytes arrive
   bool client_is_gone_ = false;          ///< replies cannot be sent and are dropped
   bool flush_is_scheduled_ = false;
+
+  bool awaits_delivery_ = false;     ///< see end_once_delivered()
+  std::size_t discarded_bytes_ = 0;  ///< input since finish()
+  Instant sends_until_ = {};         ///< more of a long pipeline is expected until then
 };
 
 }  // namespace proa::server

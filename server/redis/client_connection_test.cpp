@@ -283,5 +283,20 @@ TEST_F(ClientConnectionTest, CarriesOutWhatArrivedFromAClientThatHasClosed) {
   EXPECT_THAT(ask(other, "INFO clients\r\n"), HasSubstr("connected_clients:1\r\n"));
 }
 
+// Many clients read only when they have sent their whole pipeline.
+TEST_F(ClientConnectionTest, EndsAfterTheClientHasStoppedSendingOrASecondLater) {
+  start();
+  Client& client = connect();
+  send(client, "INCR n\r\nQUIT\r\n" + std::string(200000, '\n'));
+  replica->answer_all();
+  const Instant answered = scheduler.now();
+  for (int i = 0; i < 100 && !client.ended; ++i)
+    send(client, "INCR n\r\n");
+  EXPECT_EQ(take_received(client), ":1\r\n+OK\r\n");
+  EXPECT_GE(scheduler.now() - answered, std::chrono::seconds{1});
+  EXPECT_LT(scheduler.now() - answered, std::chrono::seconds{2});
+  EXPECT_THAT(replica->write_batches, ElementsAre(1U));
+}
+
 }  // namespace
 }  // namespace proa::server

@@ -19,6 +19,11 @@ if(TARGET proa)
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py
                    $<TARGET_FILE:proa>)
   set_tests_properties(program.Commands PROPERTIES TIMEOUT 300)
+  add_test(NAME program.ClientConnection
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/connection_test.py
+                   $<TARGET_FILE:proa>)
+  set_tests_properties(program.ClientConnection PROPERTIES TIMEOUT 300
+                       ENVIRONMENT "SANITIZERS=${PROA_SANITIZE}")
   add_test(NAME program.Tls
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tls_test.py $<TARGET_FILE:proa>)
   set_tests_properties(program.Tls PROPERTIES TIMEOUT 300)

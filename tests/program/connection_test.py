@@ -1,0 +1,79 @@
+#!/usr/bin/env python3
+"""What the connection of a Redis client does on real sockets.
+
+    connection_test.py PROGRAM [unittest arguments]
+"""
+
+import signal
+import socket
+import sys
+import tempfile
+import time
+import unittest
+
+from servers import WAIT, Client, Cluster
+
+PROGRAM = ""
+
+
+class OneServer(unittest.TestCase):
+    def setUp(self) -> None:
+        directory = tempfile.TemporaryDirectory(prefix="proa-test-")
+        self.addCleanup(directory.cleanup)
+        self.cluster = Cluster(PROGRAM, directory.name, size=1)
+        self.addCleanup(self.cluster.close)
+        self.cluster.start_all()
+        self.server = self.cluster.running["n1"]
+        self.other = self.cluster.client("n1")
+
+
+class End(OneServer):
+    """Linux resets a closed connection that has or gets input, and drops the unsent replies."""
+
+    VALUE = b"x" * 12000
+    REPLIES = b"$12000\r\n" + VALUE + b"\r\n:1\r\n"
+
+    def client_with_unsent_replies(self, more: bytes = b"") -> socket.socket:
+        """Its INCR is executed, and the reply does not fit into its receive buffer."""
+        self.other("SET", "large", self.VALUE)
+        client = socket.socket()
+        self.addCleanup(client.close)
+        client.settimeout(WAIT)
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+        client.connect(("127.0.0.1", self.cluster.member("n1").clients))
+        client.sendall(b"GET large\r\nINCR n\r\n" + more)
+        deadline = time.monotonic() + WAIT
+        while self.other("GET", "n") != "1":
+            self.assertLess(time.monotonic(), deadline, "INCR is not executed")
+        return client
+
+    def read_to_the_end(self, client: socket.socket) -> bytes:
+        with client.makefile("rb") as replies:
+            return replies.read()
+
+    def test_replies_arrive_after_a_malformed_request(self) -> None:
+        client = self.client_with_unsent_replies(b"*1\r\n:5\r\n" + b"PING\r\n" * 5000)
+        self.assertEqual(self.read_to_the_end(client),
+                         self.REPLIES + b"-ERR Protocol error: expected '$', got ':'\r\n")
+
+    def test_replies_arrive_if_a_killed_client_sends_more(self) -> None:
+        client = self.client_with_unsent_replies()
+        self.assertEqual(self.other("CLIENT", "KILL", "TYPE", "normal"), 1)
+        self.other("PING")
+        client.sendall(b"INCR n\r\n")
+        self.assertEqual(self.read_to_the_end(client), self.REPLIES)
+        self.assertEqual(self.other("GET", "n"), "1")
+
+    def test_replies_arrive_if_a_client_sends_more_during_a_stop(self) -> None:
+        client = self.client_with_unsent_replies()
+        self.server.signal(signal.SIGTERM)
+        self.assertRaises(ConnectionError, self.other.reply)
+        client.sendall(Client.encode(["SET", "k", b"x" * 8_000_000]))
+        self.assertEqual(self.read_to_the_end(client), self.REPLIES)
+        self.assertEqual(self.server.wait_exit(), 0, self.server.output())
+        self.assertNotIn("do not read their answers", self.server.output())
+
+
+if __name__ == "__main__":
+    PROGRAM = sys.argv.pop(1)
+    unittest.main(verbosity=2)
