@@ -328,6 +328,7 @@ void ClientConnection::flush_later() {
 void ClientConnection::flush() {
   if (!stream_.is_open()) return;
   do {
+    if (client_is_gone_) replies_.drop_known();
     replies_.move_to(outbox_, session_.server->options.unsent_bytes_max);
     if (stream_.awaits_room()) break;
     write_replies();

@@ -3,6 +3,7 @@
 namespace proa::server {
 namespace {
 
+using ::testing::ContainsRegex;
 using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -296,6 +297,36 @@ TEST_F(ClientConnectionTest, EndsAfterTheClientHasStoppedSendingOrASecondLater) 
   EXPECT_GE(scheduler.now() - answered, std::chrono::seconds{1});
   EXPECT_LT(scheduler.now() - answered, std::chrono::seconds{2});
   EXPECT_THAT(replica->write_batches, ElementsAre(1U));
+}
+
+TEST_F(ClientConnectionTest, EncodesALongArrayOnlyAsFastAsTheClientReads) {
+  start({.unsent_bytes_max = 10000});
+  Client& other = connect();
+  const std::string value(5000, 'x');
+  ask(other, "SET k " + value + "\r\n");
+  std::string request = "MGET";
+  std::string reply = "*400\r\n";
+  for (int i = 0; i < 200; ++i) {
+    request += " k nothing";
+    reply += "$5000\r\n" + value + "\r\n$-1\r\n";
+  }
+  request += "\r\n";
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {request, reply},
+      {"MULTI\r\n" + request + request + "EXEC\r\n",
+       "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n" + reply + reply},
+      {"MULTI\r\n" + request + "PING\r\nEXEC\r\n",
+       "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n" + reply + "+PONG\r\n"}};
+  for (const auto& [requests, replies] : cases) {
+    Client& client = connect();
+    client.reads = false;
+    ask(client, requests + "ECHO end\r\n");
+    EXPECT_THAT(ask(other, "CLIENT LIST\r\n"), Not(ContainsRegex("obl=[0-9]{6}")));
+    client.reads = true;
+    for (int i = 0; i < 100; ++i)
+      settle();
+    EXPECT_TRUE(client.received == replies + "$3\r\nend\r\n") << client.received.size();
+  }
 }
 
 }  // namespace

@@ -15,29 +15,7 @@ constexpr std::size_t kKeptBytesMax = std::size_t{1} << 10;
 void Outbox::add(const kv::Reply& reply, resp::Protocol protocol) {
   if (const auto* const value = std::get_if<SharedBytes>(&reply))
     return add_value(*value, protocol);
-  resp::ReplyWriter writer{protocol, text_};
-  if (const auto* const replies = std::get_if<kv::Replies>(&reply)) {
-    writer.array(replies->all.size());
-    for (const kv::StepReply& step : replies->all)
-      add(kv::reply_of(step), protocol);
-    return;
-  }
-  const auto* const values = std::get_if<kv::Values>(&reply);
-  if (values == nullptr) return writer.reply(reply);
-  writer.array(values->size());
-  for (const auto& value : *values)
-    value ? add_value(*value, protocol) : writer.nil();
-}
-
-void Outbox::add(const TransactionReplies& replies, resp::Protocol protocol) {
-  resp::ReplyWriter{protocol, text_}.array(replies.size());
-  for (const auto& one : replies) {
-    if (const auto* const encoded = std::get_if<std::string>(&one)) {
-      add(*encoded);
-    } else {
-      add(kv::reply_of(std::get<kv::StepReply>(one)), protocol);
-    }
-  }
+  resp::ReplyWriter{protocol, text_}.reply(reply);
 }
 
 void Outbox::add_value(const SharedBytes& value, resp::Protocol protocol) {

@@ -2,8 +2,6 @@
 
 #include <cstddef>
 #include <string>
-#include <variant>
-#include <vector>
 
 #include "proa/port/stream_layer.hpp"
 #include "proa/transport/detail/send_queue.hpp"
@@ -11,16 +9,15 @@
 
 namespace proa::server {
 
-/// The replies to the commands of a transaction. std::string: already encoded.
-using TransactionReplies = std::vector<std::variant<kv::StepReply, std::string>>;
-
 /// Encoded replies that are not yet written to the client's stream. Large values are not copied.
 /// Threads: the loop.
 class Outbox {
  public:
   void add(std::string_view encoded) { text_ += encoded; }
+  /// Copies an array as a whole; a long one is better added element by element.
   void add(const kv::Reply& reply, resp::Protocol protocol);
-  void add(const TransactionReplies& replies, resp::Protocol protocol);
+  void add_value(const SharedBytes& value, resp::Protocol protocol);
+  resp::ReplyWriter writer(resp::Protocol protocol) { return {protocol, text_}; }
 
   bool empty() const { return text_.empty() && queue_.empty(); }
   std::size_t bytes() const { return text_.size() + queue_.bytes(); }
@@ -28,7 +25,6 @@ class Outbox {
   Result<void> write_to(Stream& stream);
 
  private:
-  void add_value(const SharedBytes& value, resp::Protocol protocol);
   void move_text_to_queue();
 
   std::string text_ = {};  ///< comes after everything in queue_

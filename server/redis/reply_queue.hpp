@@ -5,11 +5,21 @@
 #include <memory>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "server/redis/outbox.hpp"
 #include "server/redis/session.hpp"
 
 namespace proa::server {
+
+/// The replies to the commands of a transaction. std::string: already encoded.
+using TransactionReplies = std::vector<std::variant<kv::StepReply, std::string>>;
+
+/// How much of a reply is in the outbox.
+struct ReplyProgress {
+  std::size_t steps = 0;   ///< of a transaction
+  std::size_t values = 0;  ///< of the reply, or of its next step
+};
 
 /// The place of a request's reply among those of its connection.
 struct ExpectedReply {
@@ -29,9 +39,10 @@ class ReplyQueue {
   /// Returns the number of the reply.
   std::uint64_t add(ExpectedReply expected);
   ExpectedReply& at(std::uint64_t number);
-  /// Moves known replies to the outbox until it has `bytes_max`. The other values stay shared with
-  /// the store.
+  /// Moves known replies to the outbox until it has `bytes_max`, also in the middle of an array.
+  /// The other values stay shared with the store.
   void move_to(Outbox& outbox, std::size_t bytes_max);
+  void drop_known();  ///< instead of move_to(), if replies cannot be sent
 
   bool empty() const { return replies_.empty(); }
   std::size_t size() const { return replies_.size(); }
@@ -39,8 +50,11 @@ class ReplyQueue {
   std::size_t request_bytes() const { return request_bytes_; }  ///< of all requests in the queue
 
  private:
+  void pop();
+
   std::deque<ExpectedReply> replies_ = {};
-  std::uint64_t first_ = 0;  ///< number of replies_.front()
+  std::uint64_t first_ = 0;      ///< number of replies_.front()
+  ReplyProgress progress_ = {};  ///< of replies_.front()
   std::size_t request_bytes_ = 0;
 };
 
