@@ -19,6 +19,11 @@ constexpr std::size_t kReadBatchBytesMax = std::size_t{1} << 20;
 /// Such a request begins with POST or soon has the line `Host:`.
 bool is_http(ByteView word) { return same_word(word, "POST") || same_word(word, "Host:"); }
 
+/// The reply points to values of the store.
+bool shares_values(const kv::Query& query) {
+  return query.kind == kv::QueryKind::value || query.kind == kv::QueryKind::values;
+}
+
 /// These run at once, also in a transaction.
 bool ends_transaction(const CommandSpec& command) {
   return command.name == "quit" || command.name == "reset";
@@ -72,7 +77,7 @@ bool ClientConnection::has_room() const {
   const RedisServerOptions& options = session_.server->options;
   return !is_finishing_ && replies_.size() < options.commands_in_flight_max &&
          replies_.request_bytes() < options.bytes_in_flight_max &&
-         outbox_.bytes() < options.unsent_bytes_max;
+         outbox_.bytes() + replies_.reply_bytes() < options.unsent_bytes_max;
 }
 
 bool ClientConnection::wait_for(Wait what) {
@@ -240,7 +245,9 @@ bool ClientConnection::add_to_batch(DataRequest request) {
   const Route route = command != nullptr            ? Route::write
                       : in_flight(Route::write) > 0 ? Route::logged_read
                                                     : Route::read;
-  ReplyDone done = await_reply(route, expected_reply());
+  ExpectedReply expected = expected_reply();
+  expected.shares_values = route == Route::read && shares_values(std::get<kv::Query>(request));
+  ReplyDone done = await_reply(route, std::move(expected));
   if (route == Route::read) {
     reads_.push_back({.query = std::move(std::get<kv::Query>(request)), .done = std::move(done)});
     return true;
@@ -306,6 +313,7 @@ void ClientConnection::on_reply(std::uint64_t number, Route route, Result<kv::Re
   if (route == Route::logged_read) answer = reply_to_query(std::move(answer));
   if (std::holds_alternative<kv::Refusal>(answer)) ++session_.server->counters.error_replies;
   ExpectedReply& expected = replies_.at(number);
+  replies_.count(expected, answer);
   if (expected.transaction != nullptr) {
     reply_to_transaction(expected, answer);
   } else {
@@ -361,7 +369,7 @@ std::size_t ClientConnection::memory() const {
   const std::size_t queued = session_.transaction ? session_.transaction->bytes : 0;
   const std::size_t parsed = request_ ? request_->bytes : 0;
   return received_.unread_bytes() + parsed + queued + session_.watched_bytes + request_bytes() +
-         outbox_.bytes();
+         replies_.reply_bytes() + outbox_.bytes();
 }
 
 void ClientConnection::count_memory() {

@@ -329,5 +329,23 @@ TEST_F(ClientConnectionTest, EncodesALongArrayOnlyAsFastAsTheClientReads) {
   }
 }
 
+// A follower gets a copy of the value for each read that follows a write.
+TEST_F(ClientConnectionTest, CountsRepliesThatAreNotEncodedYet) {
+  start({.unsent_bytes_max = 10000, .memory_max = 1000000});
+  Client& client = connect();
+  Client& other = connect();
+  ask(other, "SETRANGE k 50000 x\r\n");
+  std::string text = "SET a 1\r\n";
+  for (int i = 0; i < 40; ++i)
+    text += "GET k\r\n";
+  client.reads = false;
+  ask(client, text);
+  EXPECT_THAT(ask(other, "SET b 1\r\n"), HasSubstr("-OOM"));
+  client.reads = true;
+  for (int i = 0; i < 100; ++i)
+    settle();
+  EXPECT_EQ(ask(other, "SET b 1\r\n"), "+OK\r\n");
+}
+
 }  // namespace
 }  // namespace proa::server

@@ -76,6 +76,12 @@ ExpectedReply& ReplyQueue::at(std::uint64_t number) {
   return replies_[static_cast<std::size_t>(number - first_)];
 }
 
+void ReplyQueue::count(ExpectedReply& expected, const kv::Reply& reply) {
+  if (expected.shares_values) return;
+  expected.reply_bytes = kv::encoded_bytes(reply);
+  reply_bytes_ += expected.reply_bytes;
+}
+
 bool ReplyQueue::is_next_known() const {
   return !replies_.empty() && !std::holds_alternative<std::monostate>(replies_.front().reply);
 }
@@ -95,6 +101,7 @@ void ReplyQueue::drop_known() {
 
 void ReplyQueue::pop() {
   request_bytes_ -= replies_.front().request_bytes;
+  reply_bytes_ -= replies_.front().reply_bytes;
   replies_.pop_front();
   progress_ = {};
   ++first_;

@@ -28,7 +28,9 @@ struct ExpectedReply {
   /// When the request was sent; HELLO may have changed it since.
   resp::Protocol protocol = resp::Protocol::resp2;
   std::size_t request_bytes = 0;
-  bool is_silent = false;                         ///< it is not sent
+  bool is_silent = false;       ///< it is not sent
+  bool shares_values = false;   ///< with the store, so it needs no memory for them
+  std::size_t reply_bytes = 0;  ///< see ReplyQueue::count()
   std::unique_ptr<Transaction> transaction = {};  ///< of EXEC
 };
 
@@ -39,6 +41,8 @@ class ReplyQueue {
   /// Returns the number of the reply.
   std::uint64_t add(ExpectedReply expected);
   ExpectedReply& at(std::uint64_t number);
+  /// Adds the reply to reply_bytes() until `expected` leaves the queue.
+  void count(ExpectedReply& expected, const kv::Reply& reply);
   /// Moves known replies to the outbox until it has `bytes_max`, also in the middle of an array.
   /// The other values stay shared with the store.
   void move_to(Outbox& outbox, std::size_t bytes_max);
@@ -48,6 +52,7 @@ class ReplyQueue {
   std::size_t size() const { return replies_.size(); }
   bool is_next_known() const;
   std::size_t request_bytes() const { return request_bytes_; }  ///< of all requests in the queue
+  std::size_t reply_bytes() const { return reply_bytes_; }
 
  private:
   void pop();
@@ -56,6 +61,7 @@ class ReplyQueue {
   std::uint64_t first_ = 0;      ///< number of replies_.front()
   ReplyProgress progress_ = {};  ///< of replies_.front()
   std::size_t request_bytes_ = 0;
+  std::size_t reply_bytes_ = 0;
 };
 
 }  // namespace proa::server
