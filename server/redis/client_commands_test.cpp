@@ -249,5 +249,22 @@ TEST_F(ClientCommands, TheDumpOfTheLargestValueCanBeRestored) {
               HasSubstr("-ERR string exceeds maximum allowed size"));
 }
 
+TEST_F(ClientCommands, ReadsThatAreGivenBackWaitForTheClientAndLeaveItIdle) {
+  start({.unsent_bytes_max = 1000, .idle_max = 10s});
+  Client& client = connect();
+  ask(client, "SETRANGE k 500000 x\r\n");
+  client.reads = false;
+  send(client, "GET k\r\nDUMP k\r\nDUMP k\r\nDUMP k\r\n");
+  ASSERT_GE(replica->reads.size(), 2U);
+  std::vector<Read> rest = std::exchange(replica->reads, {});
+  rest.front().done(replica->store.answer(rest.front().query));
+  rest.erase(rest.begin());
+  auto give_back = std::exchange(rest.front().give_back, {});
+  give_back(std::move(rest));
+  run_for(21s);
+  EXPECT_THAT(replica->reads, IsEmpty());
+  EXPECT_THAT(ask(connect(), "CLIENT LIST\r\n"), Not(HasSubstr("id=1 ")));
+}
+
 }  // namespace
 }  // namespace proa::server

@@ -1,5 +1,7 @@
 #include "server/redis/client_connection.hpp"
 
+#include <algorithm>
+#include <iterator>
 #include <numeric>
 #include <utility>
 
@@ -246,10 +248,12 @@ bool ClientConnection::add_to_batch(DataRequest request) {
                       : in_flight(Route::write) > 0 ? Route::logged_read
                                                     : Route::read;
   ExpectedReply expected = expected_reply();
-  expected.shares_values = route == Route::read && shares_values(std::get<kv::Query>(request));
+  const bool is_shared = route == Route::read && shares_values(std::get<kv::Query>(request));
+  expected.shares_values = is_shared;
   ReplyDone done = await_reply(route, std::move(expected));
   if (route == Route::read) {
     reads_.push_back({.query = std::move(std::get<kv::Query>(request)), .done = std::move(done)});
+    if (!is_shared) allow_giving_back(reads_.back());
     return true;
   }
   const SharedBytes entry = command != nullptr ? kv::encode_command(*command)
@@ -258,9 +262,26 @@ bool ClientConnection::add_to_batch(DataRequest request) {
   return true;
 }
 
+void ClientConnection::allow_giving_back(Read& read) {
+  read.give_back = [weak = weak_from_this()](std::vector<Read> rest) {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->allow_giving_back(rest.front());
+    std::ranges::move(self->reads_, std::back_inserter(rest));
+    self->reads_ = std::move(rest);
+    self->reads_await_room_ = true;
+    self->flush_later();
+  };
+}
+
 void ClientConnection::submit_batches() {
   Replica& replica = *session_.server->replica;
   if (!writes_.empty()) replica.write(std::exchange(writes_, {}));
+  if (reads_await_room_) {
+    const bool is_full = outbox_.bytes() >= session_.server->options.unsent_bytes_max;
+    if (is_full || replies_.is_next_known()) return;
+    reads_await_room_ = false;
+  }
   // The replica answers batches of reads in any order, so it gets one at a time.
   const bool has_reads = in_flight(Route::read) > reads_.size();
   if (!reads_.empty() && !has_reads) replica.read(std::exchange(reads_, {}));

@@ -45,6 +45,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   /// Bytes of requests and replies that this connection holds.
   std::size_t memory() const;
   std::size_t unanswered() const;
+  /// A request is unanswered, and not because the client has to read first.
+  bool awaits_answer() const { return unanswered() > (reads_await_room_ ? reads_.size() : 0); }
   bool is_finishing() const { return is_finishing_; }
   /// A request waits for the end of CLIENT PAUSE.
   bool awaits_pause_end() const { return wait_ == Wait::pause; }
@@ -79,6 +81,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::size_t& in_flight(Route route) { return in_flight_[static_cast<std::size_t>(route)]; }
   std::size_t in_flight(Route route) const { return in_flight_[static_cast<std::size_t>(route)]; }
   bool add_to_batch(DataRequest request);
+  void allow_giving_back(Read& read);
   void submit_batches();
 
   // In client_transaction.cpp.
@@ -118,6 +121,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::vector<Write> writes_ = {};             ///< the next batch
   std::vector<Read> reads_ = {};               ///< the next batch
   std::array<std::size_t, 4> in_flight_ = {};  ///< number of unanswered requests by Route
+  bool reads_await_room_ = false;              ///< the replica has given reads_ back
   bool runs_alone_ = false;                    ///< the last request is answered before the next
 
   ReplyQueue replies_ = {};

@@ -85,7 +85,7 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     const Instant now = context_->runtime->now();
     Instant next = now + idle_max;
     for (const auto& [id, connection] : context_->clients) {
-      const bool is_waiting = connection->unanswered() > 0 || connection->awaits_pause_end();
+      const bool is_waiting = connection->awaits_answer() || connection->awaits_pause_end();
       if (is_waiting) continue;
       const Instant due = connection->session().active_at + idle_max;
       if (due <= now) {

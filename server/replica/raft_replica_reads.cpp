@@ -15,6 +15,8 @@ constexpr Duration kRetryPause = std::chrono::milliseconds{20};
 /// The leader sends at most this much in replies to a forwarded read. Beyond it, the follower waits
 /// until it has applied the read index and answers from its own store.
 constexpr std::size_t kForwardedRepliesBytesMax = std::size_t{1} << 20;
+/// Of the replies to reads of one batch that have Read::give_back; the last reply may exceed it.
+constexpr std::size_t kCopiedRepliesBytesMax = std::size_t{1} << 20;
 /// For Write::client of ExpireCommands: each has a number of its own, so none waits for others.
 constexpr std::uint64_t kFirstExpiryClient = std::uint64_t{1} << 63;
 
@@ -63,9 +65,16 @@ void RaftReplica::answer_from_store(PendingReads reads, WallTime now) {
   // expired, and so on without end. Both times lie between the request and its reply.
   if (reads.time && kv::unix_time(*reads.time) < kv::unix_time(now)) now = *reads.time;
   auto next = reads.batch.begin();
+  std::size_t copied_bytes = 0;
   for (; next != reads.batch.end(); ++next) {
+    if (next->give_back && copied_bytes >= kCopiedRepliesBytesMax) {
+      auto give_back = std::exchange(next->give_back, {});
+      reads.batch.erase(reads.batch.begin(), next);
+      return give_back(std::move(reads.batch));
+    }
     std::optional<kv::Reply> reply = parts_.store->answer(next->query, now);
     if (!reply) break;
+    if (next->give_back) copied_bytes += kv::encoded_bytes(*reply);
     next->done(*std::move(reply));
   }
   reads.batch.erase(reads.batch.begin(), next);

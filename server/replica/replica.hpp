@@ -40,6 +40,10 @@ struct Write {
 struct Read {
   kv::Query query = {};
   ReplyDone done = {};
+  /// Set if the reply may be a large copy. When a batch has made enough such replies, the replica
+  /// calls this with the rest of the batch, from this read on, instead of answering it. The caller
+  /// passes the reads to Replica::read again when it has room. Runs on the loop.
+  Fn<void(std::vector<Read>)> give_back = {};
 };
 
 /// The cluster as this server sees it, for INFO and ROLE.

@@ -4,6 +4,8 @@
     connection_test.py PROGRAM [unittest arguments]
 """
 
+import os
+import pathlib
 import signal
 import socket
 import sys
@@ -72,6 +74,25 @@ class End(OneServer):
         self.assertEqual(self.read_to_the_end(client), self.REPLIES)
         self.assertEqual(self.server.wait_exit(), 0, self.server.output())
         self.assertNotIn("do not read their answers", self.server.output())
+
+
+class Memory(OneServer):
+    def peak_mebibytes(self) -> int:
+        status = pathlib.Path(f"/proc/{self.server.child.pid}/status").read_text()
+        return int(status.split("VmHWM:")[1].split()[0]) >> 10
+
+    def test_a_pipeline_of_dumps_is_answered_as_the_client_reads(self) -> None:
+        client = self.cluster.client("n1")
+        client("SETRANGE", "large", 999_999, "x")
+        before = self.peak_mebibytes()
+        client.socket.sendall(b"DUMP large\r\nSTRLEN large\r\n" * 200 + b"DEL large\r\n")
+        for _ in range(200):
+            self.assertEqual(client.file.readline(), b"$1000016\r\n")
+            client.file.read(1_000_018)
+            self.assertEqual(client.reply(), 1_000_000)
+        self.assertEqual(client.reply(), 1)
+        if not os.environ.get("SANITIZERS"):  # they keep freed memory
+            self.assertLess(self.peak_mebibytes() - before, 64)
 
 
 if __name__ == "__main__":
