@@ -51,11 +51,12 @@ void UserRestore::install(const core::RestoreOrder& order) {
     return around_.turn.step(core::RestoreEnded{.id = order.id, .error = stored.error()});
   }
   around_.turn.step(core::RestoreStored{.id = order.id});
-  // Also after stop(): the next start must not find a snapshot that the state machine has refused.
+  auto restored = lifetime_.guard([this, order, id = *stored] { on_restored(order, id); });
+  // A refusal counts also after stop(): the next start must not find that snapshot.
   around_.applier.restore(parts_.snapshots, *stored, order.last.index,
-                          [this, order, id = *stored](Result<void> restored) {
-                            if (restored) return on_restored(order, id);
-                            on_refused(order, id, std::move(restored).error());
+                          [this, order, id = *stored, restored](Result<void> done) mutable {
+                            if (done) return restored();
+                            on_refused(order, id, std::move(done).error());
                           });
 }
 

@@ -113,6 +113,18 @@ TEST_F(UserRestoreOfALeader, RemovesARefusedSnapshotAlsoWhileTheServerStops) {
   EXPECT_EQ(snapshots->list()->size(), 1U);
 }
 
+// No other server gets the snapshot, so they keep a committed command.
+TEST_F(UserRestoreOfALeader, AbortsNoCommandOnceTheServerHasStopped) {
+  add_entry(3, "command");
+  start(10);
+  restore.copy(order());
+  settle();
+  applier.start_next();
+  restore.stop();
+  settle();
+  EXPECT_EQ(answered(), "");
+}
+
 // The core has dropped the log for the snapshot.
 TEST_F(UserRestoreOfALeader, StopsADeposedServerWhoseStateMachineRefusesTheState) {
   fsm->refuses_bytes = 7;
