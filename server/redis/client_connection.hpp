@@ -92,6 +92,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void reply_to_transaction(ExpectedReply& expected, kv::Reply& reply);
   std::string run_queued(const QueuedCommand& queued);
   void watch(Arguments arguments);
+  void refuse_watch(std::string_view error);
   struct Watching;
   void on_watched(Watching& watching, std::size_t position, Result<kv::Reply> reply);
 

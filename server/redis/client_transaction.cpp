@@ -194,13 +194,13 @@ std::string ClientConnection::run_queued(const QueuedCommand& queued) {
 void ClientConnection::watch(Arguments arguments) {
   if (const DataRequest checked = parse_exists(arguments);
       const auto* const refusal = std::get_if<kv::Refusal>(&checked)) {
-    return reply_error(refusal->text);
+    return refuse_watch(refusal->text);
   }
   const Arguments keys = arguments.subspan(1);
   const bool full =
       session_.watched.size() + keys.size() > kv::kKeysPerCommandMax ||
       session_.watched_bytes + request_->bytes > session_.server->options.request.request_bytes;
-  if (full) return reply_error("ERR too many watched keys");
+  if (full) return refuse_watch("ERR too many watched keys");
   session_.watched_bytes += request_->bytes;
   const auto watching = std::make_shared<Watching>(
       Watching{.unanswered = keys.size(), .done = await_reply(Route::server, expected_reply())});
@@ -215,6 +215,12 @@ void ClientConnection::watch(Arguments arguments) {
   }
 }
 
+/// A client that has sent nothing more sees the error before it decides.
+void ClientConnection::refuse_watch(std::string_view error) {
+  if (unread_bytes() > 0) session_.watch_has_failed = true;
+  reply_error(error);
+}
+
 void ClientConnection::on_watched(Watching& watching, std::size_t position,
                                   Result<kv::Reply> reply) {
   if (const auto* const version = reply ? std::get_if<std::int64_t>(&*reply) : nullptr) {
@@ -224,7 +230,7 @@ void ClientConnection::on_watched(Watching& watching, std::size_t position,
   }
   if (--watching.unanswered > 0) return;
   if (!watching.failures.empty()) {
-    session_.watch_has_failed = true;
+    if (request_ || unread_bytes() > 0) session_.watch_has_failed = true;  // see refuse_watch
     return watching.done(std::move(watching.failures.front()));
   }
   std::ranges::move(watching.keys, std::back_inserter(session_.watched));

@@ -1,3 +1,4 @@
+#include "kv/limits.hpp"
 #include "server/redis/redis_fixture_test.hpp"
 
 // MULTI, EXEC, DISCARD and WATCH. The expected replies are those of Redis 7.0.
@@ -183,11 +184,31 @@ TEST_F(TransactionTest, IsNotExecutedAfterAWatchThatFailed) {
   EXPECT_EQ(ask(client, "MULTI\r\nINCR a\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
 }
 
+TEST_F(TransactionTest, IsNotExecutedAfterAWatchThatWasRefused) {
+  start();
+  Client& client = connect();
+  const std::string key(kv::kKeyBytesMax + 1, 'k');
+  const std::string watch = "*2\r\n$5\r\nWATCH\r\n$" + std::to_string(key.size()) + "\r\n" + key;
+  EXPECT_TRUE(ask(client, watch + "\r\nMULTI\r\nINCR a\r\nEXEC\r\n").ends_with("*-1\r\n"));
+}
+
+// redis-py sends no UNWATCH then, and gives the connection to other code.
+TEST_F(TransactionTest, IsExecutedIfTheClientHasSeenThatItsWatchFailed) {
+  start();
+  Client& client = connect();
+  send(client, "WATCH a\r\n");
+  for (Read& one : std::exchange(replica->reads, {}))
+    one.done(refused(Errc::busy, "full"));
+  settle();
+  take_received(client);
+  EXPECT_EQ(ask(client, "MULTI\r\nINCR a\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
+}
+
 TEST_F(TransactionTest, ForgetsAWatchThatFailedAsItForgetsWatchedKeys) {
   start();
   Client& client = connect();
   for (const std::string_view forget : {"UNWATCH\r\n", "MULTI\r\nDISCARD\r\n", "RESET\r\n"}) {
-    send(client, "WATCH a\r\n");
+    send(client, "WATCH a\r\nPING\r\n");
     for (Read& one : std::exchange(replica->reads, {}))
       one.done(refused(Errc::busy, "full"));
     ask(client, forget);
