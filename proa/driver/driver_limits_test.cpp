@@ -190,5 +190,22 @@ TEST_F(DriverWithFewWaiters, RefusesChangesOnceTooManyWaitForItsDisk) {
   EXPECT_EQ(answers.back(), "busy");
 }
 
+struct DriverWithASlowDisk : DriverOfAServer {
+  DriverWithASlowDisk() : DriverOfAServer(Setting{.inline_percent = 0}) {}
+};
+
+// A candidate without pre-votes may bring a new term several times a second.
+TEST_F(DriverWithASlowDisk, KeepsOnlyTheNewestTermWaiting) {
+  runtime->set_task_max(Lane::log, std::chrono::hours{1});
+  for (std::uint64_t term = 2; term < 10; ++term) {
+    receive_append({{1}, {1}}, {}, {term});
+    settle();
+  }
+  runtime->set_task_max(Lane::log, {});
+  run_until([this] { return std::ranges::count(journal.words, "accepted") > 0; });
+  const auto saves = [](const std::string& word) { return word.starts_with("save"); };
+  EXPECT_EQ(std::ranges::count_if(journal.words, saves), 2) << journal.take();
+}
+
 }  // namespace
 }  // namespace proa::driver

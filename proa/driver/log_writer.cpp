@@ -60,7 +60,10 @@ LogWriter::LogWriter(DiskParts parts, Surroundings around)
   prepare();
 }
 
+/// A hard state replaces one that still waits alone, so that elections do not fill the queue of a
+/// disk that hangs. The later ticket stands for both.
 void LogWriter::add(core::Write write, EntryView entries, bool leads) {
+  if (write.hard_state && !waiting_.empty() && !waiting_.back()->changes_log()) waiting_.pop_back();
   waiting_.push_back(std::make_shared<Job>(Job{.parts = parts_,
                                                .ticket = write.ticket,
                                                .hard_state = std::move(write.hard_state),
