@@ -15,29 +15,19 @@ if(TARGET proa)
                          ENVIRONMENT "SANITIZERS=${PROA_SANITIZE}"
                          SKIP_REGULAR_EXPRESSION "no file system of its own here")
   endforeach()
-  add_test(NAME program.Commands
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py
-                   $<TARGET_FILE:proa>)
-  set_tests_properties(program.Commands PROPERTIES TIMEOUT 300)
   add_test(NAME program.ClientConnection
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/connection_test.py
                    $<TARGET_FILE:proa>)
   set_tests_properties(program.ClientConnection PROPERTIES TIMEOUT 300
                        ENVIRONMENT "SANITIZERS=${PROA_SANITIZE}")
-  add_test(NAME program.Tls
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tls_test.py $<TARGET_FILE:proa>)
-  set_tests_properties(program.Tls PROPERTIES TIMEOUT 300)
-  add_test(NAME program.Http
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/http_test.py $<TARGET_FILE:proa>)
-  set_tests_properties(program.Http PROPERTIES TIMEOUT 300)
-  add_test(NAME program.Membership
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/membership_test.py
-                   $<TARGET_FILE:proa>)
-  set_tests_properties(program.Membership PROPERTIES TIMEOUT 300)
-  add_test(NAME program.NewerCommand
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/newer_command_test.py
-                   $<TARGET_FILE:proa>)
-  set_tests_properties(program.NewerCommand PROPERTIES TIMEOUT 300)
+  set(suites Commands Http Membership NewerCommand Tls)
+  set(scripts commands http membership newer_command tls)
+  foreach(suite script IN ZIP_LISTS suites scripts)
+    add_test(NAME program.${suite}
+             COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py
+                     $<TARGET_FILE:proa>)
+    set_tests_properties(program.${suite} PROPERTIES TIMEOUT 300)
+  endforeach()
   foreach(suite AlertRules Dashboard)
     add_test(NAME program.${suite}
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/alerts_test.py
