@@ -170,7 +170,6 @@ void warn_of_unknown_variables(Logger& logger) {
 Exit serve(const server::Settings& settings) {
   auto logger = make_reopenable_logger({.level = settings.log_level, .file = settings.log_file});
   if (!logger) return report(logger.error());
-  std::signal(SIGHUP, SIG_IGN);  // until ServeCommand handles it
   warn_of_unknown_variables(**logger);
   auto process = server::ServerProcess::open(settings, *logger);
   if (!process) return report_stop(process.error());
@@ -187,7 +186,16 @@ server::Values environment() {
   return values;
 }
 
+/// For the time until ServeCommand handles signals. The server has taken no command yet, and its
+/// files bear a stop at any point. Process 1 of a container gets no signal without a handler.
+void end_at_once_on_a_signal() {
+  std::signal(SIGHUP, SIG_IGN);
+  for (const int number : {SIGTERM, SIGINT})
+    std::signal(number, [](int) { ::_exit(static_cast<int>(Exit::ok)); });
+}
+
 Exit serve_with(const server::Values& flags, const std::string& file) {
+  end_at_once_on_a_signal();
   server::Values in_file;
   if (!file.empty()) {
     auto read = server::read_settings_file(file);

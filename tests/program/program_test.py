@@ -275,6 +275,17 @@ class Signals(ProgramTest):
             self.assertIsNone(cluster.running["n1"].child.poll())
         self.assertEqual(cluster.stop("n1"), OK)
 
+    def test_a_signal_ends_a_server_that_still_reads_its_files(self):
+        settings = self.directory / "settings"
+        os.mkfifo(settings)
+        for number in (signal.SIGTERM, signal.SIGINT):
+            server = Process(self.cluster(size=1).command("n1", "--config", settings))
+            self.addCleanup(server.kill)
+            with settings.open("w"):  # returns when the server has opened it
+                server.signal(signal.SIGHUP)
+                server.signal(number)
+                self.assertEqual(server.wait_exit(), OK, server.output())
+
     def test_systemd_is_told_when_a_server_is_ready_and_when_it_stops(self):
         path = self.directory / "notify"
         manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)

@@ -224,6 +224,8 @@ class Cluster:
 
     def stop(self, name: str) -> int:
         process = self.running.pop(name)
+        if not process.lines:
+            process.wait_line("")  # a program that is still being loaded handles no signal
         process.signal(signal.SIGTERM)
         code = process.wait_exit()
         process.kill()
