@@ -73,19 +73,23 @@ class TlsDialing final : public Dialing {
   void connected(Result<std::unique_ptr<Stream>> stream, Instant deadline) {
     if (!stream) return std::exchange(done_, {})(std::move(stream));
     const std::string remote = (*stream)->remote();
+    Result<std::string> name = expected_name();
+    if (!name) return finish(remote, fail(std::move(name).error()));
     handshake_ = std::make_unique<TlsHandshake>(
         parts_->runtime, std::move(*stream), parts_->files->credentials(),
         [this, remote](Result<std::unique_ptr<Stream>> encrypted) {
           finish(remote, std::move(encrypted));
         });
-    handshake_->begin(TlsConnection::Side::dials, expected(), deadline);
+    handshake_->begin(TlsConnection::Side::dials,
+                      {.name = std::move(*name), .ca_file = parts_->options.ca_file}, deadline);
   }
 
-  TlsExpectation expected() const {
-    const TlsOptions& options = parts_->options;
-    const bool by_name = !options.server_name.empty();
-    return {.name = by_name ? options.server_name : parse_host_port(address_.value)->host,
-            .ca_file = options.ca_file};
+  Result<std::string> expected_name() const {
+    if (!parts_->options.server_name.empty()) return parts_->options.server_name;
+    if (const auto parsed = parse_host_port(address_.value)) return parsed->host;
+    return refused(Errc::invalid_config, "the address '" + address_.value +
+                                             "' has no host that a certificate could name; set "
+                                             "TlsOptions::server_name");
   }
 
   void finish(const std::string& remote, Result<std::unique_ptr<Stream>> stream) {

@@ -1,11 +1,13 @@
 #include "proa/runtime/detail/tls_credentials.hpp"
 
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 
 #include <array>
 #include <cerrno>
 #include <cstdio>
 #include <memory>
+#include <tuple>
 
 #include "proa/runtime/detail/system_error.hpp"
 
@@ -48,11 +50,30 @@ void set_protocol(SSL_CTX* context) {
   ::SSL_CTX_set_num_tickets(context, 0);
 }
 
-}  // namespace
-
-const ASN1_TIME* TlsCredentials::valid_until() {
-  return ::X509_get0_notAfter(::SSL_CTX_get0_certificate(context.native_handle()));
+/// Follows the chain of our own certificate as far as our own CA file leads.
+std::shared_ptr<X509> first_to_expire(SSL_CTX* context) {
+  X509* first = ::SSL_CTX_get0_certificate(context);
+  STACK_OF(X509)* intermediates = nullptr;
+  SSL_CTX_get_extra_chain_certs(context, &intermediates);
+  const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> verifying{::X509_STORE_CTX_new(),
+                                                                             ::X509_STORE_CTX_free};
+  if (verifying != nullptr &&
+      ::X509_STORE_CTX_init(verifying.get(), ::SSL_CTX_get_cert_store(context), first,
+                            intermediates) == 1) {
+    std::ignore = ::X509_verify_cert(verifying.get());  // the other side judges the chain
+    ::ERR_clear_error();
+    const STACK_OF(X509)* const chain = ::X509_STORE_CTX_get0_chain(verifying.get());
+    for (int i = 0; i < sk_X509_num(chain); ++i) {
+      X509* const next = sk_X509_value(chain, i);
+      if (::ASN1_TIME_compare(::X509_get0_notAfter(next), ::X509_get0_notAfter(first)) < 0)
+        first = next;
+    }
+  }
+  ::X509_up_ref(first);
+  return {first, ::X509_free};
 }
+
+}  // namespace
 
 Result<TlsFiles> read_tls_files(const TlsOptions& options) {
   TlsFiles files;
@@ -70,6 +91,9 @@ Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& o
   ErrorCode error;
   (void)context.add_certificate_authority(boost::asio::buffer(files.authorities), error);
   if (error) return unusable(options.ca_file, "holds no certificates of a CA", error);
+  // Each CA of the file is trusted, also one that is no root.
+  ::X509_STORE_set_flags(::SSL_CTX_get_cert_store(context.native_handle()),
+                         X509_V_FLAG_PARTIAL_CHAIN);
   (void)context.use_certificate_chain(boost::asio::buffer(files.certificate), error);
   if (error) return unusable(options.certificate_file, "holds no certificate", error);
   // OpenSSL would ask for a passphrase on the terminal.
@@ -79,6 +103,14 @@ Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& o
     return unusable(options.key_file, "is not the private key of " + options.certificate_file,
                     error);
   }
+  // OpenSSL compares a key only with a certificate of the same algorithm.
+  credentials->own = ::SSL_CTX_get0_certificate(context.native_handle());
+  if (credentials->own == nullptr) {
+    return refused(Errc::invalid_config, options.key_file + " is not the private key of " +
+                                             options.certificate_file +
+                                             ": it has another algorithm");
+  }
+  credentials->first_to_expire = first_to_expire(context.native_handle());
   (void)context.set_verify_mode(ssl::verify_peer | ssl::verify_fail_if_no_peer_cert, error);
   if (error) return unusable(options.ca_file, "cannot be used", error);
   return credentials;

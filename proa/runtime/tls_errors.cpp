@@ -14,14 +14,6 @@
 namespace proa::detail {
 namespace {
 
-std::string common_name(const X509_NAME* name) {
-  std::array<char, 256> text = {};
-  // It is only read.
-  const int length = ::X509_NAME_get_text_by_NID(const_cast<X509_NAME*>(name), NID_commonName,
-                                                 text.data(), static_cast<int>(text.size()));
-  return length > 0 ? std::string{text.data(), static_cast<std::size_t>(length)} : "without a name";
-}
-
 std::string text_of(const GENERAL_NAME& name) {
   if (name.type != GEN_DNS && name.type != GEN_IPADD) return {};
   const ASN1_STRING* const value = name.type == GEN_DNS ? name.d.dNSName : name.d.iPAddress;
@@ -85,6 +77,14 @@ std::string_view reason_of_alert(int reason) {
 
 }  // namespace
 
+std::string common_name(const X509* certificate) {
+  std::array<char, 256> text = {};
+  const int length =
+      ::X509_NAME_get_text_by_NID(::X509_get_subject_name(certificate), NID_commonName, text.data(),
+                                  static_cast<int>(text.size()));
+  return length > 0 ? std::string{text.data(), static_cast<std::size_t>(length)} : "without a name";
+}
+
 std::string text_of(const ASN1_TIME* time) {
   const std::unique_ptr<BIO, int (*)(BIO*)> out{::BIO_new(::BIO_s_mem()), ::BIO_free};
   std::array<char, 64> text = {};
@@ -98,7 +98,7 @@ std::string refusal_of(X509_STORE_CTX& verifying, const TlsExpectation& expected
   const X509* const certificate = ::X509_STORE_CTX_get_current_cert(&verifying);
   if (certificate == nullptr) return ::X509_verify_cert_error_string(error);
   const auto name_of = [](const X509* named) {
-    return "the certificate '" + common_name(::X509_get_subject_name(named)) + "' ";
+    return "the certificate '" + common_name(named) + "' ";
   };
   const std::string what = name_of(certificate);
   switch (error) {

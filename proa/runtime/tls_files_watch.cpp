@@ -17,6 +17,11 @@ constexpr Duration kPauseMin = std::chrono::milliseconds{100};  ///< between two
 constexpr Duration kWarnBefore = std::chrono::hours{14 * 24};
 constexpr Duration kWarnEvery = std::chrono::hours{24};
 
+bool is_valid_at(const X509* certificate, std::time_t time) {
+  return ::X509_cmp_time(::X509_get0_notBefore(certificate), &time) < 0 &&
+         ::X509_cmp_time(::X509_get0_notAfter(certificate), &time) > 0;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<TlsFilesWatch>> TlsFilesWatch::begin(std::shared_ptr<AsioRuntime> runtime,
@@ -64,7 +69,8 @@ void TlsFilesWatch::take(Result<TlsFiles> files) {
   if (used) {
     runtime_->context().logger->log(
         LogLevel::info, "new connections use the changed " + options_.certificate_file +
-                            ", which is valid until " + text_of(credentials_->valid_until()));
+                            ", which is valid until " +
+                            text_of(::X509_get0_notAfter(credentials_->first_to_expire.get())));
   } else if (problem != problem_) {
     runtime_->context().logger->log(LogLevel::warn,
                                     "the changed certificates cannot be used: " + problem +
@@ -74,7 +80,14 @@ void TlsFilesWatch::take(Result<TlsFiles> files) {
 }
 
 Result<void> TlsFilesWatch::use(TlsFiles files) {
-  PROA_TRY(credentials_, make_tls_credentials(options_, files));
+  PROA_TRY(auto next, make_tls_credentials(options_, files));
+  const std::time_t now = wall_time().unix_seconds;
+  if (credentials_ && is_valid_at(credentials_->own, now) && !is_valid_at(next->own, now)) {
+    return refused(Errc::invalid_config, options_.certificate_file + " is valid only from " +
+                                             text_of(::X509_get0_notBefore(next->own)) + " to " +
+                                             text_of(::X509_get0_notAfter(next->own)));
+  }
+  credentials_ = std::move(next);
   files_ = std::move(files);
   return {};
 }
@@ -83,12 +96,15 @@ void TlsFilesWatch::warn_before_end() {
   if (runtime_->now() < next_warning_) return;
   std::time_t now = wall_time().unix_seconds;
   std::time_t soon = now + kWarnBefore / std::chrono::seconds{1};
-  const ASN1_TIME* const end = credentials_->valid_until();
+  const X509* const first = credentials_->first_to_expire.get();
+  const ASN1_TIME* const end = ::X509_get0_notAfter(first);
   if (::X509_cmp_time(end, &soon) > 0) return;
   next_warning_ = runtime_->now() + kWarnEvery;
   const bool is_over = ::X509_cmp_time(end, &now) <= 0;
+  const std::string of =
+      first == credentials_->own ? "" : "the CA '" + common_name(first) + "' of ";
   runtime_->context().logger->log(
-      LogLevel::warn, options_.certificate_file + (is_over ? " expired on " : " expires on ") +
+      LogLevel::warn, of + options_.certificate_file + (is_over ? " expired on " : " expires on ") +
                           text_of(end) + "; replace it, or the other servers refuse this one");
 }
 

@@ -153,6 +153,45 @@ TEST_F(Tls, AcceptsTheNameOfAllServersInPlaceOfTheirAddress) {
   }
 }
 
+TEST_F(Tls, TrustsACaThatIsNoRootAndNotTheOthersOfItsRoot) {
+  const CertifiedKey ours = make_intermediate_ca(ca_, {.name = "ours"});
+  const CertifiedKey theirs = make_intermediate_ca(ca_, {.name = "theirs"});
+  layer_ = layer_with(files_.write("n1", ours, {.name = "n1", .hosts = {"127.0.0.1"}}));
+  connect();
+  dialler_ = layer_with(files_.write("n2", theirs, {.name = "n2"}));
+  EXPECT_THAT(dial_error(layer_->local_address().value).detail,
+              HasSubstr("'n1' is not signed by a CA in "));
+}
+
+/// Takes each address for that of `to`.
+class Redirecting final : public StreamLayer {
+ public:
+  Redirecting(std::unique_ptr<StreamLayer> tcp, ServerAddress to)
+      : tcp_(std::move(tcp)), to_(std::move(to)) {}
+  Result<void> listen(Fn<void(std::unique_ptr<Stream>)> accepted) override {
+    return tcp_->listen(std::move(accepted));
+  }
+  void stop_listening() override { tcp_->stop_listening(); }
+  ServerAddress local_address() const override { return tcp_->local_address(); }
+  std::unique_ptr<Dialing> dial(const ServerAddress& /*address*/, Duration limit,
+                                Fn<void(Result<std::unique_ptr<Stream>>)> done) override {
+    return tcp_->dial(to_, limit, std::move(done));
+  }
+
+ private:
+  std::unique_ptr<StreamLayer> tcp_;
+  ServerAddress to_;
+};
+
+TEST_F(Tls, AsksForTheNameOfAllServersIfAnAddressHasNoHost) {
+  layer_ = layer_with(good("n1"));
+  listen();
+  const auto below = std::make_shared<Redirecting>(tcp_stream_layer(runtime_, {}).value(),
+                                                   layer_->local_address());
+  dialler_ = tls_stream_layer(runtime_, below, good("n2")).value();
+  EXPECT_THAT(dial_error("/run/n1.sock").detail, HasSubstr("set TlsOptions::server_name"));
+}
+
 // ---- Certificates of the dialling side ----
 
 TEST_F(Tls, RefusesAClientOfAnotherCa) {
@@ -273,6 +312,30 @@ TEST_F(Tls, WarnsBeforeTheCertificateExpires) {
   log_->wait_for("n1/tls.crt expires on ");
 }
 
+TEST_F(Tls, WarnsBeforeACaOfTheCertificateExpires) {
+  const CertifiedKey root = make_ca({.name = "root", .valid_until = 13 * kDay}).value();
+  layer_ = layer_with(files_.write("n1", root, {.name = "n1"}));
+  log_->wait_for("the CA 'root' of ");
+
+  const CertifiedKey between = make_intermediate_ca(ca_, {.name = "between", .valid_until = kDay});
+  const CertifiedKey own = make_server_certificate(between, {.name = "n2"}).value();
+  const TlsOptions files = good("n2");
+  TlsTestFiles::put(files.certificate_file, own.certificate + between.certificate);
+  TlsTestFiles::put(files.key_file, own.key);
+  dialler_ = layer_with(files);
+  log_->wait_for("the CA 'between' of ");
+}
+
+TEST_F(Tls, KeepsItsCertificateIfTheChangedOneIsNotValidToday) {
+  layer_ = layer_with(good("n1"));
+  dialler_ = layer_with(good("n2"));
+  files_.write("n1", ca_, {.name = "n1", .valid_from = -2 * kDay, .valid_until = -1 * kDay});
+  files_.write("n2", ca_, {.name = "n2", .valid_from = kDay});
+  log_->wait_for("n1/tls.crt is valid only from ");
+  log_->wait_for("n2/tls.crt is valid only from ");
+  connect();
+}
+
 TEST_F(Tls, FilesThatCannotBeUsedAreNamed) {
   const auto why = [this](const TlsOptions& options) {
     const auto layer = tls_stream_layer(runtime_, tcp_stream_layer(runtime_, {}).value(), options);
@@ -287,6 +350,9 @@ TEST_F(Tls, FilesThatCannotBeUsedAreNamed) {
   files = good("n1");
   files.key_file = good("n2").key_file;
   EXPECT_THAT(why(files), HasSubstr("n2/tls.key is not the private key of "));
+  files = good("n1");
+  TlsTestFiles::put(files.key_file, make_ed25519_key());
+  EXPECT_THAT(why(files), HasSubstr("n1/tls.key is not the private key of "));
   files = good("n1");
   TlsTestFiles::put(files.certificate_file, "");
   EXPECT_THAT(why(files), HasSubstr("n1/tls.crt holds no certificate"));

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <openssl/asn1.h>
+#include <openssl/x509.h>
 
 #include <boost/asio/ssl/context.hpp>
 #include <memory>
@@ -24,7 +24,8 @@ Result<TlsFiles> read_tls_files(const TlsOptions& options);
 /// What a server shows to others and whom it accepts.
 struct TlsCredentials {
   boost::asio::ssl::context context{boost::asio::ssl::context::tls};
-  const ASN1_TIME* valid_until();  ///< our own certificate
+  const X509* own = nullptr;                   ///< our own certificate; `context` keeps it
+  std::shared_ptr<X509> first_to_expire = {};  ///< of `own` and the CAs above it
 };
 
 /// Errors: invalid_config, with the file.

@@ -19,6 +19,9 @@ std::string refusal_of(X509_STORE_CTX& verifying, const TlsExpectation& expected
 /// What an error of OpenSSL means between two servers, and what to do.
 std::string tls_reason(const boost::system::error_code& error);
 
+/// Of the subject, for messages.
+std::string common_name(const X509* certificate);
+
 /// `Dec 18 16:00:00 2026 GMT`
 std::string text_of(const ASN1_TIME* time);
 

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <gtest/gtest.h>
+#include <openssl/pem.h>
 
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <memory>
 #include <string>
 
 #include "proa/runtime/certificates.hpp"
@@ -13,6 +15,49 @@
 
 // Shared by the tests of TLS. Only tests include this file.
 namespace proa {
+
+using TestBio = std::unique_ptr<BIO, int (*)(BIO*)>;
+using TestKey = std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)>;
+using TestCertificate = std::unique_ptr<X509, void (*)(X509*)>;
+
+inline TestBio bio_with(const std::string& text) {
+  TestBio bio{::BIO_new(::BIO_s_mem()), ::BIO_free};
+  ::BIO_puts(bio.get(), text.c_str());
+  return bio;
+}
+
+inline std::string text_in(const TestBio& bio) {
+  char* text = nullptr;
+  const long size = BIO_get_mem_data(bio.get(), &text);
+  return {text, static_cast<std::size_t>(size)};
+}
+
+/// make_server_certificate makes only keys for P-256.
+inline std::string make_ed25519_key() {
+  const TestKey key{::EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), ::EVP_PKEY_free};
+  const TestBio out = bio_with("");
+  EXPECT_EQ(::PEM_write_bio_PrivateKey(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr),
+            1);
+  return text_in(out);
+}
+
+inline CertifiedKey make_intermediate_ca(const CertifiedKey& root,
+                                         const CertificateOptions& options) {
+  const auto certificate_of = [](const CertifiedKey& ca) {
+    return TestCertificate{
+        ::PEM_read_bio_X509(bio_with(ca.certificate).get(), nullptr, nullptr, nullptr),
+        ::X509_free};
+  };
+  const CertifiedKey made = make_ca(options).value();
+  const TestCertificate certificate = certificate_of(made);
+  const TestKey key{::PEM_read_bio_PrivateKey(bio_with(root.key).get(), nullptr, nullptr, nullptr),
+                    ::EVP_PKEY_free};
+  ::X509_set_issuer_name(certificate.get(), ::X509_get_subject_name(certificate_of(root).get()));
+  EXPECT_GT(::X509_sign(certificate.get(), key.get(), ::EVP_sha256()), 0);
+  const TestBio out = bio_with("");
+  EXPECT_EQ(::PEM_write_bio_X509(out.get(), certificate.get()), 1);
+  return {.certificate = text_in(out), .key = made.key};
+}
 
 /// A directory with the certificates of several servers.
 class TlsTestFiles {
