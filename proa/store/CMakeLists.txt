@@ -7,7 +7,8 @@ endif()
 proa_library(store
   LAYER   3
   DEPS    base model port wire
-  HEADERS buffered_file_system.hpp detail/directory.hpp detail/header.hpp detail/little_endian.hpp detail/log_outline.hpp
+  HEADERS buffered_file_system.hpp detail/directory.hpp detail/header.hpp
+          detail/json_member.hpp detail/little_endian.hpp detail/log_outline.hpp
           detail/snapshot_meta_json.hpp detail/wal_format.hpp detail/wal_index.hpp
           detail/wal_records.hpp detail/wal_recovery.hpp detail/wal_segment.hpp
           detail/wal_spares.hpp detail/wal_writer.hpp file_snapshot_store.hpp

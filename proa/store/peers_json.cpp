@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "proa/store/detail/json_member.hpp"
+
 namespace proa {
 namespace {
 
@@ -19,8 +21,8 @@ std::string text_of(const json::string& text) { return {text.data(), text.size()
 
 /// Go takes an absent member for an empty one.
 Result<std::string> text_in(const json::object& object, const char* name) {
-  const json::value* value = object.if_contains(name);
-  if (value == nullptr || value->is_null()) return std::string{};
+  const json::value* value = store::find_member(object, name);
+  if (value == nullptr) return std::string{};
   if (!value->is_string()) return invalid(std::string{name} + " is not a text");
   return text_of(value->get_string());
 }
@@ -35,8 +37,8 @@ Result<Server> server_of(const json::value& value) {
   Server server;
   PROA_TRY(server.id.value, text_in(object, "id"));
   PROA_TRY(server.address.value, text_in(object, "address"));
-  const json::value* non_voter = object.if_contains("non_voter");
-  if (non_voter == nullptr || non_voter->is_null()) return server;
+  const json::value* non_voter = store::find_member(object, "non_voter");
+  if (non_voter == nullptr) return server;
   if (!non_voter->is_bool()) return invalid("non_voter is neither true nor false");
   if (non_voter->get_bool()) server.suffrage = Suffrage::nonvoter;
   return server;

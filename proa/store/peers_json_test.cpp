@@ -21,6 +21,16 @@ TEST(PeersJson, NamesServersWithAndWithoutAVote) {
   EXPECT_EQ(configuration->servers, expected);
 }
 
+TEST(PeersJson, HasItsKeysInUpperOrLowerCaseAsGoReadsThem) {
+  const auto configuration = parse_peers_json(R"([
+    {"ID": "a", "Address": "a:1"}, {"id": "b", "address": "b:1", "Non_Voter": true}])");
+  ASSERT_TRUE(configuration) << to_string(configuration.error());
+  const std::vector<Server> expected{
+      {.id = {"a"}, .address = {"a:1"}},
+      {.suffrage = Suffrage::nonvoter, .id = {"b"}, .address = {"b:1"}}};
+  EXPECT_EQ(configuration->servers, expected);
+}
+
 TEST(PeersJson, MayListAddressesOnly) {
   const auto configuration = parse_peers_json(R"(["127.0.0.1:123", "127.0.0.2:123"])");
   ASSERT_TRUE(configuration) << to_string(configuration.error());

@@ -3,9 +3,9 @@
 #include <boost/json.hpp>
 
 #include "proa/base/checksum.hpp"
-#include "proa/base/detail/ascii.hpp"
 #include "proa/base/detail/byte_order.hpp"
 #include "proa/base/detail/hex.hpp"
+#include "proa/store/detail/json_member.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::store {
@@ -132,17 +132,9 @@ Failure malformed(const std::string& what) {
   return fail(Errc::corrupt, what + "; the snapshot cannot be used");
 }
 
-/// The value of a key in upper or lower case, as Go reads it. nullptr: absent or null.
-const json::value* find(const json::object& object, std::string_view name) {
-  for (const auto& [key, value] : object) {
-    if (equal_ignoring_case({key.data(), key.size()}, name) && !value.is_null()) return &value;
-  }
-  return nullptr;
-}
-
 /// Zero if absent, as in Go.
 Result<std::uint64_t> number(const json::object& object, std::string_view name) {
-  const json::value* value = find(object, name);
+  const json::value* value = find_member(object, name);
   if (value == nullptr) return std::uint64_t{0};
   if (value->is_uint64()) return value->get_uint64();
   if (value->is_int64() && value->get_int64() >= 0) {
@@ -152,7 +144,7 @@ Result<std::uint64_t> number(const json::object& object, std::string_view name) 
 }
 
 Result<std::string> text(const json::object& object, std::string_view name) {
-  const json::value* value = find(object, name);
+  const json::value* value = find_member(object, name);
   if (value == nullptr) return std::string{};
   if (!value->is_string()) return malformed(std::string(name) + " is not a string");
   const json::string& found = value->get_string();
@@ -171,10 +163,10 @@ Result<Server> decode_server(const json::value& value) {
 
 Result<Configuration> decode_configuration(const json::object& object) {
   Configuration configuration;
-  const json::value* holder = find(object, "Configuration");
+  const json::value* holder = find_member(object, "Configuration");
   if (holder == nullptr) return configuration;
   if (!holder->is_object()) return malformed("Configuration is not an object");
-  const json::value* servers = find(holder->get_object(), "Servers");
+  const json::value* servers = find_member(holder->get_object(), "Servers");
   if (servers == nullptr) return configuration;
   if (!servers->is_array()) return malformed("Servers is not a list");
   for (const json::value& value : servers->get_array()) {
