@@ -1,4 +1,5 @@
 """What happens to a cluster of hashicorp/raft and Proa servers. Each phase adds its rows."""
+import shutil
 import threading
 
 from cluster import ELECTIONS_MAX, TRAILING, Failed, wait_for
@@ -6,6 +7,7 @@ from cluster import ELECTIONS_MAX, TRAILING, Failed, wait_for
 KILLS_PER_KIND = 10
 REPAIRS_PER_KIND = 3
 INSTALLS_PER_KIND = 3
+LONG_TERM = 3000  # entries; more than one request has
 TRANSFERS_PER_ROW = 3
 TRANSFER_ATTEMPTS_MAX = 10  # per row; an election may interfere, or the target may lag behind
 WRITES_AFTER_TRANSFER = 20
@@ -62,18 +64,7 @@ def phase_repairs(cluster, rows):
                 raise Failed(f"{done} truncations of a {kind} log by a {other} leader in {attempts}")
             old = cluster.make_leader(kind)
             followers = [p for p in cluster.peers if p is not old]
-            before = wait_for("the leader's status", old.status)["last"]
-            for peer in followers:
-                peer.kill()
-                peer.kills -= 1
-            loader = threading.Thread(target=cluster.load, args=(old, 20, 20))
-            loader.start()
-            wait_for("an uncommitted tail",
-                     lambda: (old.status() or {}).get("last", before) > before)
-            cluster.collect(old)
-            old.kill()
-            old.kills -= 1
-            loader.join()
+            leave_a_tail(cluster, old)
             for peer in followers:
                 cluster.restart(peer)
             lead_by(cluster, other, followers)
@@ -86,6 +77,48 @@ def phase_repairs(cluster, rows):
                 done += 1
         rows.append((f"entries of a {kind} server truncated by a {other} leader", done,
                      REPAIRS_PER_KIND))
+
+
+def leave_a_tail(cluster, leader):
+    """Kills the followers, lets the leader append entries that cannot commit, and kills it."""
+    before = wait_for("the leader's status", leader.status)["last"]
+    for peer in cluster.peers:
+        if peer is not leader and peer.alive():
+            peer.kill()
+            peer.kills -= 1
+    loader = threading.Thread(target=cluster.load, args=(leader, 20, 20))
+    loader.start()
+    wait_for("an uncommitted tail", lambda: (leader.status() or {}).get("last", before) > before)
+    cluster.collect(leader)
+    leader.kill()
+    leader.kills -= 1
+    loader.join()
+
+
+def phase_repair_after_a_long_term(cluster, rows):
+    """The Go server has entries of a term in which it led and committed nothing. The Proa leader
+    steps back to the start of the long term before, so its first request ends before those entries.
+    """
+    first = cluster.make_leader("cpp")
+    go, = cluster.of_kind("go")
+    voter, = (p for p in cluster.peers if p not in (first, go))
+    written = cluster.load(first, LONG_TERM, 256)
+    cluster.settle()
+    leave_a_tail(cluster, first)
+    shutil.copytree(f"{voter.directory}/wal", f"{voter.directory}/earlier")
+    cluster.restart(voter)
+    cluster.restart(go)
+    wait_for("the Go server to lead", lambda: cluster.wait_leader() is go or (
+        voter.ask(f"transfer {go.name} {go.address}") and cluster.wait_leader() is go))
+    leave_a_tail(cluster, go)
+    shutil.rmtree(f"{voter.directory}/wal")  # it keeps its vote, but got no entries
+    shutil.move(f"{voter.directory}/earlier", f"{voter.directory}/wal")
+    cluster.restart(voter)
+    cluster.restart(first)
+    wait_for("writes without it", lambda: cluster.load(cluster.wait_leader(), 50) > 0)
+    cluster.restart(go)
+    cluster.settle()
+    rows.append(("entries of the term before those that a go server must drop", written, LONG_TERM))
 
 
 def phase_installs(cluster, rows, wanted=INSTALLS_PER_KIND):

@@ -182,6 +182,8 @@ class Consensus {
   void append_accepted(Instant now, Progress& peer, LogIndex last);
   void append_rejected(Instant now, Progress& peer, const Replied<AppendEntriesReply>& replied);
   LogIndex step_back(Progress& peer, LogIndex rejected, LogIndex last_log);
+  void append_failed(Instant now, const PeerId& to, const Sent& what);
+  void needs_newer_snapshot(Progress& peer);
   void begin_backoff(Instant now, Progress& peer);
 
   // commit.cpp: proposals and their commit

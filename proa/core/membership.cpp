@@ -119,7 +119,8 @@ bool Consensus::must_catch_up_first(Instant now, const Leader& leader,
   const ServerId& added = change.server.id;
   if (change.kind != ChangeKind::add_voter || has_vote(added)) return false;
   return std::ranges::none_of(leader.peers, [&](const Progress& peer) {
-    return peer.server.id == added && !peer.removed_at && may_get_vote(now, leader, peer);
+    return peer.server.id == added && peer.server.address == change.server.address &&
+           !peer.removed_at && may_get_vote(now, leader, peer);
   });
 }
 

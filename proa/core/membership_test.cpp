@@ -134,6 +134,22 @@ TEST(Membership, ANewVoterCountsOnceItHasCaughtUp) {
   EXPECT_EQ(std::get<OwnEntries>(second.appended[0]).first_proposal, ProposalId{7});
 }
 
+TEST(Membership, ANonvoterThatMovesGetsNoVoteBeforeItAnswersAtItsNewAddress) {
+  Configuration before = voters({a});
+  before.servers.push_back(nonvoter(d));
+  Consensus server = leader(before);
+  server.step(late(), change(ChangeKind::add_voter, d, "elsewhere:1"));
+  const Configuration& latest = server.view().latest_configuration.configuration;
+  EXPECT_EQ(latest.find(d)->address.value, "elsewhere:1");
+  EXPECT_FALSE(latest.has_vote(d));
+  const std::vector<SendEntries> sends = take_and_persist(server, late()).entries_now;
+  EXPECT_EQ(server.view().commit_index, LogIndex{3});
+
+  ASSERT_EQ(sends.size(), 1U);
+  server.step(late(), acknowledged(d, carry_out(server, sends[0], late())));
+  EXPECT_TRUE(server.view().latest_configuration.configuration.has_vote(d));
+}
+
 // The removal waits for the entry that adds the nonvoter, which catches up meanwhile.
 TEST(Membership, ANewVoterDoesNotComeBackAfterItsRemoval) {
   Consensus server = leader();

@@ -24,7 +24,8 @@ struct Progress {
   LogIndex next_index = LogIndex{1};      ///< the first entry of the next request
   Instant last_contact = {};              ///< the last reply of the current term
   ReadRound acknowledged_round = {};      ///< the newest read round that the peer answered
-  bool steps_one_by_one = false;          ///< probes every index instead of one index per term
+  bool searches_again = false;            ///< it has rejected an entry that it had acknowledged
+  bool has_rejected = false;              ///< the last append ended so
   std::optional<ClusterId> cluster = {};  ///< from the newest reply; see MessageHeader
   /// Set if the peer is removed from the configuration: the index of that entry. The peer gets
   /// entries until it is committed, but has no vote.
@@ -46,6 +47,8 @@ struct Progress {
   Instant idle_append_at = {};
 
   bool has_vote() const { return server.suffrage == Suffrage::voter && !removed_at; }
+  /// Also true of a server that has not answered yet.
+  bool may_run_go() const { return !cluster; }
   bool may_send() const { return !waits_for_driver && !is_in_flight && !backoff_until; }
 
   /// Continues at `from`. The new generation makes the leader ignore replies to earlier requests.
@@ -70,7 +73,7 @@ struct Progress {
   void clear_failures() {
     failures = 0;
     backoff_until.reset();
-    steps_one_by_one = false;
+    searches_again = has_rejected = false;
   }
 };
 

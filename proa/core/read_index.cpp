@@ -42,9 +42,11 @@ void Consensus::confirm_reads() {
   Leader* leader = leading();
   if (leader == nullptr || leader->reads.empty()) return;
   // While the state machine restores a backup, this server may already show a state that has no
-  // index yet. Afterwards a read must see that snapshot.
+  // index yet. Afterwards a read must see that snapshot, which the next leader may lack until the
+  // entry after it is committed.
   const bool has_index = !leader->restoring || !leader->restoring->is_stored;
-  const bool has_committed = leader->first_index <= commit_index_;
+  const bool has_committed =
+      leader->first_index <= commit_index_ && leader->restored < commit_index_;
   for (const Reads::Waiting& read :
        leader->reads.take_confirmed(confirmed_round(*leader), has_committed && has_index)) {
     const LogIndex index = read.verify_only ? read.index : std::max(read.index, leader->restored);

@@ -58,7 +58,13 @@ TEST(ReadIndex, WaitsWhileTheStateMachineRestoresABackup) {
     RestoreEnded ended{.id = {6}};
     if (is_refused) ended.error.emplace();
     server.step(late(), ended);
-    EXPECT_EQ(done(server).at(0), (Completion{.first = {7}, .index = {is_refused ? 2U : 101U}}));
+    if (!is_refused) {  // the next leader may still lack the snapshot and its index
+      const Effects effects = take_and_persist(server, late());
+      ASSERT_TRUE(effects.complete.empty());
+      server.step(late(), acknowledged(c, carry_out(server, effects.entries_now.at(1), late())));
+    }
+    EXPECT_THAT(done(server),
+                testing::Contains(Completion{.first = {7}, .index = {is_refused ? 2U : 101U}}));
   }
 }
 

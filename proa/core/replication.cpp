@@ -11,6 +11,9 @@ namespace {
 /// The pause before a snapshot is sent again that the peer has installed in vain.
 constexpr int kHeartbeatTimeoutsOfPause = 5;
 
+/// In a probe for hashicorp/raft, which may reject one for each entry.
+constexpr std::uint64_t kGoProbeEntriesMax = 64;
+
 /// Whether the peer acknowledged an entry and now has another one in its place, at the end of its
 /// log. Either an older copy of its disk came back, or it runs hashicorp/raft (issue 697): after it
 /// has installed a snapshot that ends where its log ends, it keeps the conflicting entry there.
@@ -36,13 +39,14 @@ std::string describe_loss(const ServerId& peer, LogIndex matched, LogIndex last_
 }  // namespace
 
 /// Keeps one Progress for each other server of the latest configuration, voter or not. A removed
-/// server stays without a vote until its removal is committed, so that it gets that entry.
+/// server stays without a vote until its removal is committed, so that it gets that entry. Of
+/// a server at a new address nothing is known yet.
 void Consensus::update_peers(Instant now, Leader& leader) {
   std::vector<Progress> peers;
   for (const Server& server : latest().servers) {
     if (server.id == self()) continue;
     Progress* known = leader.find(server.id);
-    if (known == nullptr || known->removed_at) {
+    if (known == nullptr || known->removed_at || known->server.address != server.address) {
       peers.push_back(new_progress(now, server));
       continue;
     }
@@ -98,7 +102,11 @@ void Consensus::send_entries(Leader& leader) {
   for (Progress& peer : leader.peers) {
     if (!peer.may_send()) continue;
     if (peer.mode != Progress::Mode::snapshot && !has_entries_for(peer)) {
-      peer.start_over(Progress::Mode::snapshot, peer.next_index, next_generation());
+      // hashicorp/raft installs a snapshot also if its log has gone beyond it, and loses entries
+      // or changes of the members then. So it must first reject all that the log has.
+      const bool may_have_more = peer.may_run_go() && !peer.has_rejected;
+      may_have_more ? peer.start_over(Progress::Mode::probe, next(last_index()), next_generation())
+                    : peer.start_over(Progress::Mode::snapshot, peer.next_index, next_generation());
     }
     if (peer.mode == Progress::Mode::snapshot) {
       if (leader.restoring) continue;  // the state machine may refuse the newest one
@@ -128,10 +136,13 @@ SendEntries Consensus::next_append(Leader& leader, const Progress& peer) const {
       .commit = commit_index_,
       .generation = peer.generation,
       .round = leader.reads.round_to_send(),
+      .is_to_proa = !peer.may_run_go(),
   };
   // A probe may be refused, so it is only one request.
   if (peer.mode == Progress::Mode::probe) {
     append.entries.last = std::min(append.entries.last, before + options_.append_entries_max);
+    if (peer.may_run_go() && peer.has_rejected)
+      append.entries.last = std::min(append.entries.last, before + kGoProbeEntriesMax);
   }
   return append;
 }
@@ -166,8 +177,7 @@ void Consensus::on(Instant, const EntriesUnavailable& unavailable) {
   peer->start_over(Progress::Mode::snapshot, peer->next_index, next_generation());
 }
 
-/// The connection failed with all its requests. After a pause, sends again from the oldest request
-/// without a reply.
+/// The connection failed with all its requests.
 void Consensus::on(Instant now, const RequestFailed& failed) {
   if (failed.what.kind == SentKind::vote) return vote_request_failed(now, failed);
   Leader* leader = leading();
@@ -183,11 +193,16 @@ void Consensus::on(Instant now, const RequestFailed& failed) {
     }
   }
   if (failed.what.kind == SentKind::timeout_now) transfer_request_failed(now, *leader, failed.to);
-  if (failed.what.kind != SentKind::append) return;
-  Progress* peer = progress_of(failed.to, failed.what.generation);
+  if (failed.what.kind == SentKind::append) append_failed(now, failed.to, failed.what);
+}
+
+/// After a pause, sends again from this request on. It may also have been a snapshot.
+void Consensus::append_failed(Instant now, const PeerId& to, const Sent& what) {
+  Progress* peer = progress_of(to, what.generation);
   if (peer == nullptr) return;
-  const LogIndex from = std::max(peer->match_index, failed.what.prev.index);
+  const LogIndex from = std::max(peer->match_index, what.prev.index);
   peer->start_over(Progress::Mode::probe, next(from), next_generation());
+  peer->has_rejected = false;
   begin_backoff(now, *peer);
 }
 
@@ -204,7 +219,11 @@ void Consensus::on(Instant now, const Replied<AppendEntriesReply>& replied) {
   if (is_newer(reply.term)) return adopt_newer_term(now, reply.term);
   Leader* leader = leading();
   if (leader == nullptr || replied.what.term != leader->term) return;
-  if (reply.term != leader->term) return;  // the peer does not follow this leader
+  // The peer did not follow this leader when it began to answer.
+  if (reply.term != leader->term) {
+    if (replied.what.kind == SentKind::append) append_failed(now, replied.from, replied.what);
+    return;
+  }
   Progress* peer = leader->find(replied.from);
   if (peer == nullptr) return;
 
@@ -261,22 +280,34 @@ void Consensus::append_accepted(Instant now, Progress& peer, LogIndex last) {
 void Consensus::append_rejected(Instant now, Progress& peer,
                                 const Replied<AppendEntriesReply>& replied) {
   const AppendEntriesReply& reply = replied.message;
-  const bool stepped_one_by_one = peer.steps_one_by_one;
+  const bool searched_again = peer.searches_again;
   const bool kept_another_entry =
       has_another_entry(peer.match_index, replied.what.prev.index, reply.last_log);
   const LogIndex before = step_back(peer, replied.what.prev.index, reply.last_log);
   peer.start_over(Progress::Mode::probe, next(before), next_generation());
+  peer.has_rejected = true;
   if (kept_another_entry && !has_entries_for(peer)) {
     peer.backoff_until = now + multiplied(options_.heartbeat_timeout, kHeartbeatTimeoutsOfPause);
     return;
   }
-  const bool begins_again = replied.what.prev.index <= before && stepped_one_by_one;
+  const bool begins_again = replied.what.prev.index <= before && searched_again;
+  if (begins_again && peer.may_run_go()) needs_newer_snapshot(peer);
   if (begins_again || !reply.no_retry_backoff) begin_backoff(now, peer);
+}
+
+/// No entry of the peer matches any more. hashicorp/raft keeps stale entries after a snapshot that
+/// it installs, and takes no entries until it gets a snapshot that ends after those.
+void Consensus::needs_newer_snapshot(Progress& peer) {
+  peer.catches_up_from.reset();
+  if (peer.last_log < snapshot_.index)
+    peer.start_over(Progress::Mode::snapshot, peer.next_index, next_generation());
 }
 
 /// Returns the previous entry of the next probe, after the peer rejected `rejected`: one term of
 /// the leader's log earlier, or the end of the peer's log if it is shorter (paper §5.3, "If
-/// desired, the protocol can be optimized"). hashicorp/raft steps back by single entries.
+/// desired, the protocol can be optimized"). A server of hashicorp/raft relies on a leader that
+/// steps back by single entries: below the last entry that matches it may have compacted entries,
+/// or have stale ones from before a snapshot.
 LogIndex Consensus::step_back(Progress& peer, LogIndex rejected, LogIndex last_log) {
   const LogIndex matched = peer.match_index;
   const LogIndex end_of_both = std::min(last_log, last_index());
@@ -287,11 +318,11 @@ LogIndex Consensus::step_back(Progress& peer, LogIndex rejected, LogIndex last_l
     return std::min(end_of_both, previous(rejected));
   }
   if (rejected <= matched) {  // the peer has compacted that entry: search from the end of its log
-    peer.steps_one_by_one = true;
+    peer.searches_again = true;
     return end_of_both;
   }
   if (last_log < rejected) return last_log;
-  const bool by_term = !peer.steps_one_by_one && log_.first_index() <= rejected;
+  const bool by_term = !peer.may_run_go() && !peer.searches_again && log_.first_index() <= rejected;
   return std::max(matched, previous(by_term ? log_.start_of_term(rejected) : rejected));
 }
 

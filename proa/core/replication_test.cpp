@@ -82,6 +82,16 @@ TEST(Replication, ProbesFirstThenPipelines) {
   EXPECT_EQ(next_to(server, b)->entries, (IndexRange{{4}, {4}}));
 }
 
+// hashicorp/raft may answer so if a heartbeat raises its term meanwhile.
+TEST(Replication, SendsAgainAfterAReplyWithAnEarlierTerm) {
+  Consensus server = test::server({});
+  const Sent probe = elect(server)[0];
+  server.step(late(), replied(b, AppendEntriesReply{.term = {1}, .success = true}, probe));
+  EXPECT_EQ(server.view().commit_index, LogIndex{1});
+  server.step(late() + 200ms, DeadlineReached{});
+  EXPECT_EQ(prev_to(server, b), probe.prev);
+}
+
 TEST(Replication, TellsAFollowerAtOnceThatAnEntryIsCommittedIfACallerWaitsThere) {
   Consensus server = test::server({});
   const std::vector<Sent> sent = elect(server);
@@ -248,24 +258,6 @@ TEST(Replication, RefillsAPeerThatLostItsLogAndReportsIt) {
   EXPECT_EQ(effects.incidents[0].peer, b);
   EXPECT_EQ(effects.entries_now.at(0).prev, (LogPosition{{1}, {1}}));
   EXPECT_EQ(server.view().commit_index, LogIndex{4});
-}
-
-// A hashicorp/raft follower rejects a previous entry that it has compacted. The leader then starts
-// at the end of the follower's log and steps back by single entries.
-TEST(Replication, ProbesACompactedLogFromItsEnd) {
-  Consensus server = test::server({.log = {1, 1, 1, 1}});
-  Sent probe = elect(server)[0];  // prev 4
-  server.step(t0, rejected(b, probe, 5));
-  std::optional<SendEntries> send = next_to(server, b);
-  EXPECT_EQ(send->prev, LogPosition{}) << "a whole term back";
-  server.step(t0, rejected(b, carry_out(server, *send), 5));  // b has compacted that entry
-  send = next_to(server, b);
-  EXPECT_EQ(send->prev, (LogPosition{{2}, {5}}));
-  server.step(t0, rejected(b, carry_out(server, *send), 5));
-  send = next_to(server, b);
-  EXPECT_EQ(send->prev, (LogPosition{{1}, {4}}));
-  server.step(t0, rejected(b, carry_out(server, *send), 5));
-  EXPECT_EQ(prev_to(server, b), (LogPosition{{1}, {3}}));
 }
 
 TEST(CheckQuorum, CountsAVoterWithAnyReply) {

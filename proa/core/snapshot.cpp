@@ -136,7 +136,7 @@ void Consensus::on(Instant now, const Replied<InstallSnapshotReply>& replied) {
   if (is_newer(reply.term)) return adopt_newer_term(now, reply.term);
   Progress* peer = progress_of(replied.from, replied.what.generation);
   if (peer == nullptr || replied.what.term != leading()->term) return;
-  if (reply.term != replied.what.term) return;
+  if (reply.term != replied.what.term) return append_failed(now, replied.from, replied.what);
 
   note_contact(now, *peer, replied.what);
   if (!reply.success) {

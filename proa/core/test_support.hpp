@@ -165,10 +165,18 @@ inline Input acknowledged(const ServerId& from, const Sent& what) {
   return replied(from, AppendEntriesReply{.term = what.term, .success = true}, what);
 }
 
-inline Input rejected(const ServerId& from, const Sent& what, std::uint64_t last_log) {
-  return replied(
-      from, AppendEntriesReply{.term = what.term, .last_log = {last_log}, .no_retry_backoff = true},
-      what);
+inline Input rejected(const ServerId& from, const Sent& what, std::uint64_t last_log,
+                      MessageHeader header = {.cluster = ClusterId{}}) {
+  return replied(from,
+                 AppendEntriesReply{.term = what.term,
+                                    .last_log = {last_log},
+                                    .no_retry_backoff = true,
+                                    .header = std::move(header)},
+                 what);
+}
+
+inline Input rejected_by_go(const ServerId& from, const Sent& what, std::uint64_t last_log) {
+  return rejected(from, what, last_log, {});
 }
 
 }  // namespace proa::core::test

@@ -8,8 +8,8 @@
 namespace proa::core {
 namespace {
 
-/// Whether a snapshot may end after this index.
-bool is_in_range(LogIndex index) { return index < previous(kIndexMax); }
+/// Whether a snapshot may end after this index. Half of all indexes stay for the entries after it.
+bool is_in_range(LogIndex index) { return index.value < kIndexMax.value / 2; }
 
 }  // namespace
 

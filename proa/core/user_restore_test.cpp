@@ -39,8 +39,9 @@ TEST(UserRestore, RestartsTheLogAndWaitsForANoOp) {
   EXPECT_EQ(std::get<OwnEntries>(effects.appended[1]).first_proposal, ProposalId{7});
   ASSERT_TRUE(effects.write);
   EXPECT_EQ(effects.write->restart_after, (LogPosition{{2}, {101}}));
-  EXPECT_FALSE(effects.snapshots_now.empty()) << "the followers need it now";
   EXPECT_EQ(server.view().commit_index, LogIndex{101});
+  server.step(late(), rejected(b, carry_out(server, effects.entries_now.at(0), late()), 2));
+  EXPECT_FALSE(server.take_effects().snapshots_now.empty()) << "the followers need it now";
 }
 
 TEST(UserRestore, PreventsAppendsMeanwhile) {

@@ -167,9 +167,44 @@ TEST_F(DriverCalls, ConnectsToTheNewAddressOfAServer) {
   become_leader();
   change(core::ChangeKind::add_voter, {.id = {"c"}, .address = {"elsewhere"}});
   settle();
-  EXPECT_FALSE(transport->peers.contains("c"));  // requests to the old address have failed
-  run_for(std::chrono::milliseconds{250});
   EXPECT_EQ(transport->addresses["c"], "elsewhere");
+}
+
+TEST_F(DriverCallsWithoutCache, SendsEntriesToAServerThatMovedWhileItReadForIt) {
+  become_leader();
+  runtime->set_task_max(Lane::reader, 200ms);
+  answer("c", Channel::append,
+         AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
+  settle();
+  change(core::ChangeKind::add_voter, {.id = {"c"}, .address = {"elsewhere"}});
+  settle();
+  accept_append("b");
+  run_for(450ms);
+  ASSERT_EQ(transport->addresses["c"], "elsewhere");
+  EXPECT_FALSE(transport->peers["c"]->append.empty());
+}
+
+// hashicorp/raft would commit its own entries after those of the request.
+TEST_F(DriverCalls, TellsOnlyAProaServerOfCommittedEntriesAfterThoseOfTheRequest) {
+  become_leader();
+  propose(8);
+  settle();
+  while (!transport->peers["b"]->append.empty()) {
+    accept_append("b");
+    settle();
+  }
+  ASSERT_EQ(listener->view.commit_index, LogIndex{10});
+  const auto commit_after_a_rejection = [this](MessageHeader header) {
+    answer("c", Channel::append,
+           AppendEntriesReply{.term = {2}, .no_retry_backoff = true, .header = std::move(header)});
+    settle();
+    const auto& probe = std::get<AppendEntriesRequest>(transport->peers["c"]->append.at(0).request);
+    return std::pair{probe.entries.last_index().value, probe.leader_commit.value};
+  };
+  const auto [last, commit] = commit_after_a_rejection({});
+  EXPECT_LT(last, 10U);
+  EXPECT_EQ(commit, last);
+  EXPECT_EQ(commit_after_a_rejection({.cluster = ClusterId{}}).second, 10U);
 }
 
 TEST_F(DriverCalls, ReportsWhetherAChangeMayHaveHappenedWhenTheLeaderStepsDown) {

@@ -38,7 +38,10 @@ struct DriverSnapshots : DriverOfAServer {
   }
   void lag_far_behind(const std::string& name) {
     answer(name, Channel::append,
-           AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
+           AppendEntriesReply{.term = {2},
+                              .last_log = {1},
+                              .no_retry_backoff = true,
+                              .header = {.cluster = ClusterId{}}});
     settle();
   }
   /// `a` leads and has compacted its log up to 3, and c needs older entries.

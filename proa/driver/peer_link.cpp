@@ -105,7 +105,8 @@ void PeerLink::step_failure(const core::Sent& sent, bool is_other_cluster) {
 }
 
 void PeerLink::append(const core::SendEntries& entries) {
-  waits_for_room_.reset();
+  waits_for_room_.reset();  // both are of an earlier generation
+  reads_.reset();
   if (bursts_ >= kBurstsMax) return wait_for_room(entries.generation);
   if (std::optional<EntryView> view = around_.log_cache.view(entries.entries)) {
     return send_burst(entries, std::move(*view));
@@ -148,7 +149,7 @@ bool PeerLink::transmit_append(const core::SendEntries& entries, LogPosition pre
                                        .leader = parts_.self,
                                        .prev_log = previous_entry,
                                        .entries = std::move(part),
-                                       .leader_commit = entries.commit},
+                                       .leader_commit = entries.commit_in_request(last.index)},
                   {.sent = sent});
 }
 

@@ -291,7 +291,8 @@ TEST_F(ABackup, ThatIsRestoredAgainReachesTheLeaderThatStoppedWithIt) {
 TEST_F(ABackup, WithoutAStateOrWithTheLargestIndexIsRefused) {
   found("a");
   write("x");
-  expect_refusal(await(restore("a", "backup", {UINT64_MAX})), Errc::invalid_config);
+  for (const std::uint64_t index : {UINT64_MAX, UINT64_MAX / 2 - 1})
+    expect_refusal(await(restore("a", "backup", {index})), Errc::invalid_config);
   expect_refusal(await(nodes["a"].raft->restore({}, nullptr)), Errc::invalid_config);
   write("y");
   EXPECT_TRUE(all_hold("xy"));

@@ -1,0 +1,121 @@
+#include "proa/core/test_support.hpp"
+
+// What a follower that runs hashicorp/raft needs of its leader.
+
+namespace proa::core::test {
+namespace {
+
+/// A leader of term 2 with 100 entries of term 1 and a snapshot at 50. Its log begins at 41.
+class GoFollower : public ::testing::Test {
+ protected:
+  GoFollower() {
+    server_.take_effects();
+    server_.step(t0, SnapshotTaken{meta(50, {1})});
+    const std::vector<Sent> probes = elect(server_);
+    sent_ = probes[0];
+    server_.step(now_, acknowledged(c, probes[1]));
+    take();
+  }
+
+  static Options options() {
+    Options options = options_for({});
+    options.trailing_logs = 60;
+    return options;
+  }
+  static SnapshotMeta meta(std::uint64_t index, Term term) {
+    return {.last = {.term = term, .index = {index}}, .configuration = {voters({a, b, c}), {1}}};
+  }
+
+  /// Carries out the effects; c acknowledges all. False: nothing went to b.
+  bool take() {
+    const Effects effects = take_and_persist(server_, now_);
+    bool has_sent = false;
+    for (const SendEntries& send : effects.entries_now) {
+      const Sent sent = carry_out(server_, send, now_);
+      if (send.to == c) server_.step(now_, acknowledged(c, sent));
+      if (send.to != b) continue;
+      sent_ = sent;
+      has_sent = true;
+      is_snapshot_ = false;
+    }
+    for (const SendSnapshot& send : effects.snapshots_now) {
+      sent_ = {.term = {2}, .last = server_.view().snapshot.index, .generation = send.generation};
+      has_sent = is_snapshot_ = true;
+    }
+    return has_sent;
+  }
+  /// Answers the last request. Returns the next: its previous index, or `snapshot`.
+  std::string after(const Input& answer) {
+    server_.step(now_, answer);
+    for (int wait = 0; !take(); ++wait) {
+      if (wait == 100) return "nothing";
+      now_ = now_ + 50ms;
+      server_.step(now_, acknowledged(c, {.term = {2}, .kind = SentKind::heartbeat}));
+      server_.step(now_, DeadlineReached{});
+    }
+    return is_snapshot_ ? "snapshot" : to_string(sent_.prev.index);
+  }
+  std::string after_rejection(std::uint64_t last_log) {
+    return after(rejected_by_go(b, sent_, last_log));
+  }
+  /// Commits `count` entries with c and takes a snapshot of all.
+  void go_on(std::uint32_t count) {
+    server_.step(now_, Proposed{.first = {1}, .count = count});
+    take();
+    take();
+    server_.step(now_, SnapshotTaken{meta(server_.view().commit_index.value, {2})});
+  }
+
+  Consensus server_{t0,
+                    options(),
+                    {.hard_state = {.term = {1}},
+                     .log = {.log = entries_of(std::vector<std::uint64_t>(100, 1), {1},
+                                               {{voters({a, b, c}), {1}}}),
+                             .commit_hint = {50}}}};
+  Instant now_ = late();
+  Sent sent_ = {};  ///< the last request to b
+  bool is_snapshot_ = false;
+};
+
+// A whole term back it would reject a compacted entry, and then get a snapshot before its state.
+TEST_F(GoFollower, IsSearchedOneEntryAfterAnother) {
+  EXPECT_EQ(after_rejection(100), "99");
+  EXPECT_EQ(after_rejection(100), "98");
+}
+
+TEST_F(GoFollower, GetsShortProbes) {
+  server_.step(now_, Proposed{.first = {1}, .count = 500});
+  EXPECT_EQ(after_rejection(45), "45");
+  EXPECT_EQ(sent_.last, LogIndex{45 + 64});
+}
+
+// It may have stored entries whose acknowledgement was lost.
+TEST_F(GoFollower, GetsNoSnapshotBeforeItHasRejectedTheEndOfTheLog) {
+  EXPECT_EQ(after_rejection(45), "45");
+  go_on(20);
+  EXPECT_EQ(after(RequestFailed{.to = b, .what = sent_}), "121");
+  EXPECT_EQ(after_rejection(101), "101");
+  EXPECT_EQ(after_rejection(45), "snapshot");
+}
+
+TEST_F(GoFollower, ThatHasCompactedAnAcknowledgedEntryIsSearchedFromItsEnd) {
+  EXPECT_EQ(after_rejection(45), "45");
+  sent_.last = {46};
+  server_.step(now_, acknowledged(b, sent_));
+  EXPECT_EQ(after(RequestFailed{.to = b, .what = sent_}), "46");
+  EXPECT_EQ(after_rejection(90), "90");
+}
+
+// It keeps its stale entries 50 to 52 when it installs the snapshot.
+TEST_F(GoFollower, WithStaleEntriesAfterASnapshotGetsANewerOne) {
+  EXPECT_EQ(after_rejection(30), "snapshot");
+  EXPECT_EQ(after(replied(b, InstallSnapshotReply{.term = {2}, .success = true}, sent_)), "50");
+  for (const char* prev : {"52", "51", "50", "52", "51"})
+    EXPECT_EQ(after_rejection(52), prev);
+  go_on(1);
+  EXPECT_EQ(after_rejection(52), "50");
+  EXPECT_EQ(after_rejection(52), "snapshot");
+}
+
+}  // namespace
+}  // namespace proa::core::test
