@@ -159,6 +159,7 @@ void CommandForwarder::on_place(std::uint64_t number, Result<LogPosition> place)
   const Instant deadline = unplaced_.at(number).command.proposal.deadline;
   std::optional<Waiter> waiter = settle(unplaced_, number, place ? nullptr : &place.error());
   if (!waiter) return;
+  if (place->term < committed_term_) committed_term_ = {};  // so that fail_replaced looks again
   placed_.emplace(place->index,
                   Placed{.term = place->term, .waiter = std::move(*waiter), .deadline = deadline});
 }

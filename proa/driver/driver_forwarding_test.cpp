@@ -50,5 +50,17 @@ TEST_F(DriverForwarding, ANewLeaderStaysIdleWhileItsOwnForwardedCommandIsOverdue
   EXPECT_EQ(answered(), "leadership_lost");
 }
 
+TEST_F(DriverForwarding, ACommandFailsIfItsPlaceComesAfterACommitOfTheNextTerm) {
+  receive_append({{1}, {1}}, {}, {1});
+  settle();
+  propose();
+  settle();
+  become_leader();
+  EXPECT_EQ(answered(), "");
+  runtime->loop().post([this] { leader->placed(LogPosition{{1}, {5}}); });
+  settle();
+  EXPECT_EQ(answered(), "leadership_lost");
+}
+
 }  // namespace
 }  // namespace proa::driver
