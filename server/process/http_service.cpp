@@ -10,8 +10,10 @@ HttpService::HttpService(std::shared_ptr<Runtime> runtime, std::shared_ptr<Strea
       readiness_(std::make_shared<Readiness>(runtime, std::move(startup))),
       server_(std::move(runtime), std::move(port), handler()) {}
 
+HttpService::~HttpService() { stop(); }
+
 /// What `readiness_` uses must end on the loop.
-HttpService::~HttpService() {
+void HttpService::stop() {
   Fn<void()> end = [this] { readiness_->stop(); };
   runtime_->run_on_loop(end);
 }

@@ -24,6 +24,8 @@ class HttpService {
   Result<void> start() { return server_.start(); }
   /// Raft runs. `raft` must outlive this.
   void run(Raft& raft, const ServerId& self, std::shared_ptr<LeaderCalls> calls);
+  /// The server takes no more clients, so `/readyz` fails from now on.
+  void stop();
   const std::shared_ptr<PrometheusSink>& metrics() const { return metrics_; }
 
  private:

@@ -36,12 +36,19 @@ void Readiness::run(Raft& raft, ServerId self, std::shared_ptr<LeaderCalls> call
   calls_ = std::move(calls);
 }
 
+void Readiness::stop() {
+  is_stopped_ = true;
+  calls_.reset();
+}
+
 void Readiness::check(Done done) {
+  if (is_stopped_) return done(missing("log opened", "this server stops"));
   if (raft_ == nullptr) return done(missing("log opened", startup_()));
   const Status status = raft_->status();
   if (status.role == Role::shutdown) return done(missing("log opened", "this server stops"));
   if (!status.latest_configuration.configuration.is_member(self_)) {
-    return done(missing("in the configuration", "no leader has added " + self_.value + " yet"));
+    return done(
+        missing("in the configuration", self_.value + " was not added yet, or was removed"));
   }
   if (!status.leader) {
     return done(missing("leader known", "an election goes on, or no majority can be reached"));
@@ -59,6 +66,9 @@ void Readiness::check_commit(const Status& status, Done done) {
         if (self == nullptr) return;
         Result<ServerStatus> leader =
             answer ? decode_status(*answer) : fail(std::move(answer).error());
+        if (leader && leader->raft.role != Role::leader) {
+          return done(missing("leader known", "the last known leader does not lead any more"));
+        }
         if (leader) return self->wait_applied(leader->raft.commit_index, std::move(done));
         done(missing("caught up",
                      "the leader does not say what is committed: " + leader.error().detail));

@@ -24,7 +24,8 @@ class Readiness : public std::enable_shared_from_this<Readiness> {
 
   /// The log is open. `raft` must outlive this.
   void run(Raft& raft, ServerId self, std::shared_ptr<LeaderCalls> calls);
-  void stop() { calls_.reset(); }  ///< check() must not be called any more
+  /// From now on the server is not ready.
+  void stop();
   /// `done` runs once, perhaps later, unless stop() comes first.
   void check(Done done);
 
@@ -35,6 +36,7 @@ class Readiness : public std::enable_shared_from_this<Readiness> {
   std::shared_ptr<Runtime> runtime_;
   std::function<std::string()> startup_;
   Raft* raft_ = nullptr;
+  bool is_stopped_ = false;
   ServerId self_ = {};
   std::shared_ptr<LeaderCalls> calls_ = {};
 };

@@ -307,6 +307,7 @@ void ServerProcess::correct_membership(const Configuration& members) {
 }
 
 void ServerProcess::stop(Duration clients_limit, Fn<void()> stopped) {
+  if (http_ != nullptr) http_->stop();
   on_loop(*runtime_, [&] {
     stopped_ = std::move(stopped);
     stop_timer_ = runtime_->start_timer(runtime_->now() + clients_limit, [this] {

@@ -94,6 +94,35 @@ class Http(HttpTest):
         while "[-] leader known: " not in ask(first, "/readyz")[1]:
             pass  # until the server has noticed that it has no majority
 
+    def test_a_server_that_refuses_clients_during_its_stop_is_not_ready(self):
+        cluster = self.cluster(size=1, flags=["--stop-timeout", "2m"])
+        address = self.start_all(cluster)["n1"]
+        self.wait_ready(address)
+        slow, idle = cluster.client("n1"), cluster.client("n1")
+        idle("SET", "k", "x" * (8 << 20))
+        slow.socket.sendall(slow.encode(["GET", "k"]) * 20)
+        slow.file.readline()
+        cluster.running["n1"].signal(signal.SIGTERM)
+        self.assertRaises(ConnectionError, idle.reply)
+        status, text = ask(address, "/readyz")
+        self.assertEqual((status, text.splitlines()[0]), (503, "[-] log opened: this server stops"))
+
+    def test_a_follower_of_a_leader_that_has_restarted_is_not_ready(self):
+        cluster = self.cluster(size=2)
+        patient = ("--heartbeat", "1m", "--election", "1m")
+        cluster.start("n1")
+        address = cluster.start("n2", "--http", "127.0.0.1:0", *patient).wait_line("http  ").split()[-1]
+        self.assertEqual(cluster.wait_leader(), "n1")
+        self.wait_ready(address)
+        cluster.kill("n1")
+        cluster.start("n1", *patient).wait_line("ready")
+        for _ in range(10_000):
+            status, text = ask(address, "/readyz")
+            self.assertEqual(status, 503)
+            if "[-] leader known: " in text:  # until then it uses its old connection
+                return
+        self.fail(text)
+
     def test_other_paths_and_methods_are_refused(self):
         address = self.start(self.cluster(size=1), "n1")
         self.assertEqual(ask(address, "/")[0], 404)
