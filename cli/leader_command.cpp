@@ -37,6 +37,18 @@ Exit show_leader(const ClusterOptions& options) {
       options, [&](AdminClient&, const ClusterView& view) { return print_leader(options, view); });
 }
 
+/// A transfer ends when the leader steps down, and some servers may still name it then.
+Result<ClusterView> look_after_election(AdminClient& client) {
+  constexpr int kAttempts = 200;
+  constexpr Duration kPause = std::chrono::milliseconds{50};
+  Result<ClusterView> view = look_at_cluster(client);
+  for (int attempt = 1; view && !view->leader && attempt < kAttempts; ++attempt) {
+    client.wait(kPause);
+    view = look_at_cluster(client);
+  }
+  return view;
+}
+
 Exit transfer_leadership(const ClusterOptions& options, const std::string& name) {
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     std::string id;
@@ -49,9 +61,7 @@ Exit transfer_leadership(const ClusterOptions& options, const std::string& name)
     const auto answer =
         client.call_leader(server::CallKind::transfer, CallWriter{}.text(id).take());
     if (!answer) return report_change(answer.error(), "see proa leader show");
-    const auto now = client.wait_for_leader();
-    if (!now) return report(now.error());
-    const auto after = look_at_cluster(client);
+    const auto after = look_after_election(client);
     return after ? print_leader(options, *after) : report(after.error());
   });
 }
