@@ -60,7 +60,7 @@ ChildProcess::~ChildProcess() {
   ::close(output_);
 }
 
-Result<void> ChildProcess::wait_for_line(std::string_view line) {
+Result<void> ChildProcess::wait_for_line(std::string_view begin) {
   std::string current;
   for (;;) {
     char letter = 0;
@@ -72,7 +72,7 @@ Result<void> ChildProcess::wait_for_line(std::string_view line) {
       current += letter;
       continue;
     }
-    if (current == line) return {};
+    if (current.starts_with(begin)) return {};
     current.clear();
   }
 }

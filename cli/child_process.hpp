@@ -20,8 +20,8 @@ class ChildProcess {
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
 
-  /// Reads its standard output until `line`. Errors: io_error, it ended before.
-  Result<void> wait_for_line(std::string_view line);
+  /// Reads its standard output until a line that begins so. Errors: io_error, it ended before.
+  Result<void> wait_for_line(std::string_view begin);
   void signal(int number) const;
   void kill_and_wait();
 

@@ -2,6 +2,7 @@
 
 #include <csignal>
 #include <filesystem>
+#include <fstream>
 #include <utility>
 
 namespace proa::cli {
@@ -39,8 +40,11 @@ Result<std::unique_ptr<DemoCluster>> DemoCluster::start(const DemoOptions& optio
   PROA_TRY(cluster->admin_, AdminClient::create(std::move(endpoints)));
   for (std::size_t which = 0; which < cluster->size(); ++which)
     PROA_TRY(cluster->spawn(which));
-  for (const auto& child : cluster->children_)
-    PROA_TRY(child->wait_for_line("ready"));
+  // A server prints its addresses once it has its ports. It is ready only when all have theirs.
+  for (const std::string_view begin : {"clients ", "ready"}) {
+    for (std::size_t which = 0; which < cluster->size(); ++which)
+      PROA_TRY(cluster->wait_for_line(which, begin));
+  }
   PROA_TRY(cluster->leader());
   return cluster;
 }
@@ -61,17 +65,30 @@ std::string DemoCluster::list() const {
 }
 
 Result<void> DemoCluster::spawn(std::size_t which) {
-  const std::string data = options_.directory + "/" + name(which);
   PROA_TRY(children_[which],
-           ChildProcess::start({own_path(), "serve", "--name", name(which), "--data", data,
+           ChildProcess::start({own_path(), "serve", "--name", name(which), "--data", data(which),
                                 "--cluster", list(), "--listen", clients(which)},
-                               data + ".log"));
+                               data(which) + ".log"));
   return {};
+}
+
+/// The error has the reason from the server's log, which the end of the demo deletes.
+Result<void> DemoCluster::wait_for_line(std::size_t which, std::string_view begin) {
+  if (children_[which]->wait_for_line(begin)) return {};
+  kill(which);
+  constexpr std::string_view kError = "error: ";
+  std::string reason = "it told no reason";
+  std::ifstream log{data(which) + ".log"};
+  for (std::string line; std::getline(log, line);) {
+    if (line.starts_with(kError)) reason = line.substr(kError.size());
+  }
+  return fail(Errc::io_error, name(which) + " did not start: " + reason +
+                                  "; the demo takes other ports with --port");
 }
 
 Result<void> DemoCluster::restart(std::size_t which) {
   PROA_TRY(spawn(which));
-  return children_[which]->wait_for_line("ready");
+  return wait_for_line(which, "ready");
 }
 
 void DemoCluster::pause(std::size_t which, bool paused) const {

@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cli/admin_client.hpp"
@@ -52,7 +53,9 @@ class DemoCluster {
   explicit DemoCluster(const DemoOptions& options);
   std::string address(std::size_t which, std::uint16_t offset) const;
   std::string list() const;
+  std::string data(std::size_t which) const { return options_.directory + "/" + name(which); }
   Result<void> spawn(std::size_t which);
+  Result<void> wait_for_line(std::size_t which, std::string_view begin);
 
   DemoOptions options_;
   std::vector<std::unique_ptr<ChildProcess>> children_;

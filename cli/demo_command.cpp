@@ -6,6 +6,7 @@
 
 #include "cli/commands.hpp"
 #include "cli/demo_script.hpp"
+#include "cli/demo_signals.hpp"
 #include "cli/output.hpp"
 #include "server/process/settings.hpp"
 
@@ -20,6 +21,7 @@ Exit run_demo(const DemoOptions& options) {
   ::unsetenv("PROA_CONFIG");
   for (const server::Setting& setting : server::all_settings())
     ::unsetenv(server::environment_name_of(setting).c_str());
+  catch_signals_for_demo();
   const auto began = std::chrono::steady_clock::now();
   const auto cluster = DemoCluster::start(options);
   if (!cluster) return report(cluster.error());

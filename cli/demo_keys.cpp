@@ -7,6 +7,7 @@
 #include "cli/cluster_view.hpp"
 #include "cli/demo_load.hpp"
 #include "cli/demo_script.hpp"
+#include "cli/demo_signals.hpp"
 #include "cli/output.hpp"
 
 namespace proa::cli {
@@ -50,7 +51,7 @@ class Keys {
   Exit run() {
     line(kKeys);
     const Keyboard keyboard;
-    for (;;) {
+    while (!demo_is_asked_to_end()) {
       const auto key = Keyboard::next();
       if (!key) {
         print_rate();
@@ -60,6 +61,7 @@ class Keys {
         press(*key);
       }
     }
+    return Exit::ok;
   }
 
  private:

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "cli/demo_load.hpp"
+#include "cli/demo_signals.hpp"
 #include "cli/output.hpp"
 #include "cli/redis_client.hpp"
 #include "server/admin/identity.hpp"
@@ -126,11 +127,15 @@ Exit verify(DemoCluster& cluster, const std::vector<std::string>& keys) {
   return exit;
 }
 
-void wait_for(const DemoLoad& load, std::uint64_t more) {
+/// False: the demo is asked to end.
+bool wait_for(const DemoLoad& load, std::uint64_t more) {
   const std::uint64_t goal = load.acknowledged() + more;
-  while (load.acknowledged() < goal)
+  while (load.acknowledged() < goal && !demo_is_asked_to_end())
     std::this_thread::sleep_for(std::chrono::milliseconds{5});
+  return !demo_is_asked_to_end();
 }
+
+Exit interrupted() { return report(Exit::failed, "a signal ended the demo before its check"); }
 
 }  // namespace
 
@@ -139,7 +144,8 @@ Exit run_demo_script(DemoCluster& cluster, bool loses_a_write) {
   if (!leader) return report(leader.error());
   const std::size_t follower = (*leader + 1) % cluster.size();
   if (const Exit exit = real_clients(cluster, follower, *leader); exit != Exit::ok)
-    return report(exit, "a Redis client failed; its output is above");
+    return demo_is_asked_to_end() ? interrupted()
+                                  : report(exit, "a Redis client failed; its output is above");
 
   std::vector<std::string> addresses;
   for (std::size_t which = 0; which < cluster.size(); ++which)
@@ -149,7 +155,7 @@ Exit run_demo_script(DemoCluster& cluster, bool loses_a_write) {
   step("writes", std::to_string(addresses.size()) + " clients write through " +
                      servers_text(cluster, *leader) + ", " + std::to_string(kPipeline) +
                      " commands in flight each");
-  wait_for(load, kWritesBeforeKill);
+  if (!wait_for(load, kWritesBeforeKill)) return interrupted();
 
   const auto killed_at = Clock::now();
   cluster.kill(*leader);
@@ -160,7 +166,7 @@ Exit run_demo_script(DemoCluster& cluster, bool loses_a_write) {
   step("failover", seconds(accepted_at - killed_at) +
                        " from the kill to the next accepted write; " + cluster.name(*next) +
                        " is the new leader");
-  wait_for(load, kWritesWithoutIt);
+  if (!wait_for(load, kWritesWithoutIt)) return interrupted();
 
   const auto restarted_at = Clock::now();
   if (const auto back = cluster.restart(*leader); !back) return report(back.error());

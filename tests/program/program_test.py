@@ -1023,6 +1023,19 @@ class Demo(ProgramTest):
         self.assertEqual(demo.wait(timeout=WAIT), OK)
         self.assertFalse((self.directory / "demo").exists())
 
+    def test_a_signal_ends_the_demo_and_leaves_no_data(self):
+        process = self.script()
+        process.wait_line("demo cluster ready")
+        process.signal(signal.SIGTERM)
+        self.assertIn(process.wait_exit(), (FAILED, OK), process.output())  # OK: it was faster
+        self.assertFalse((self.directory / "demo").exists())
+
+    def test_a_port_in_use_is_named(self):
+        port = free_port_block([0, 1, 10, 11, 20, 21])
+        with socket.create_server(("127.0.0.1", port + 10)):
+            self.refused([PROGRAM, "demo", "--script", "--data", self.directory / "demo", "--port", port],
+                         FAILED, "n2 did not start", f"127.0.0.1:{port + 10}", "in use")
+
     def test_the_script_fails_when_a_write_is_missing(self):
         process = self.script("--test-lose-a-write")
         self.assertEqual(process.wait_exit(), FAILED, process.output())
