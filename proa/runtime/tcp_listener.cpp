@@ -57,6 +57,11 @@ Result<std::vector<tcp::endpoint>> TcpListener::resolve(const HostPort& address)
   tcp::resolver resolver(io);
   const auto found =
       resolver.resolve(address.host, std::to_string(address.port), tcp::resolver::passive, error);
+  if (error == asio::error::host_not_found_try_again) {
+    return refused(Errc::io_error,
+                   "cannot listen on " + to_string(address) +
+                       ": no name server answers for its host name; try again later");
+  }
   if (error || found.empty()) {
     return refused(Errc::invalid_config,
                    "cannot listen on " + to_string(address) +
