@@ -30,6 +30,20 @@ tests:
               summary: proa has no leader and refuses writes
               description: Check that a majority of the servers runs and can reach each other. /readyz tells what each lacks.
 
+  - name: A cluster whose servers are all down has no leader
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proa", instance="n1"}', values: 1 0x20}
+      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1 stale}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ProaNoLeader
+        exp_alerts:
+          - exp_labels: {job: proa, severity: critical}
+            exp_annotations:
+              summary: proa has no leader and refuses writes
+              description: Check that a majority of the servers runs and can reach each other. /readyz tells what each lacks.
+
   - name: A server that does not catch up
     interval: 15s
     input_series:
