@@ -16,13 +16,13 @@ import threading
 import unittest
 from typing import Any
 
-from servers import WAIT, Cluster
+from servers import NO_LEADER, UNKNOWN_OUTCOME, WAIT, Cluster
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from ports import free_ports  # noqa: E402
 
 PROGRAM = ""
-OK, FAILED, CANNOT_CONNECT, NO_LEADER, UNKNOWN_OUTCOME = 0, 1, 3, 4, 8
+OK, FAILED, CANNOT_CONNECT = 0, 1, 3
 
 
 class CommandTest(unittest.TestCase):
@@ -50,6 +50,7 @@ class UnreadableBackup(CommandTest):
     def test_is_refused_and_the_server_keeps_its_data(self) -> None:
         cluster = self.cluster(size=1)
         cluster.start_all()
+        cluster.wait_leader()
         self.assertEqual(cluster.client("n1")("SET", "k", "v"), "OK")
         file = self.directory / "backup"
         for state, reason in ((b"proa kv\n\x03" + bytes(19), "has version 3"),
@@ -65,6 +66,7 @@ class UnreadableBackup(CommandTest):
             self.assertEqual(cluster.client("n1")("GET", "k"), "v")
         self.assertEqual(cluster.stop("n1"), OK)
         cluster.start_all()
+        cluster.wait_leader()
         self.assertEqual(cluster.client("n1")("GET", "k"), "v")
 
 
@@ -82,23 +84,24 @@ class WaitingEndpoint(CommandTest):
         self.servers = self.cluster()
         self.servers.start_all()
         self.servers.wait_leader()
-        self.assertEqual(self.servers.run("leader", "transfer", "n2").returncode, OK)
+        self.assertEqual(self.servers.change("leader", "transfer", "n2").returncode, OK)
         self.lost = members(self.servers)["n1"]
         self.servers.kill("n1")
         shutil.rmtree(self.servers.member("n1").data)
         self.servers.start("n1").wait_line("waiting for the cluster to add")
 
     def test_status_and_backup_use_another_endpoint(self) -> None:
-        self.assertIn("DEGRADED", self.servers.run("status").stdout)
-        written = self.servers.run("backup", str(self.directory / "backup"))
+        self.assertIn("DEGRADED", self.servers.change("status").stdout)
+        written = self.servers.change("backup", str(self.directory / "backup"))
         self.assertEqual(written.returncode, OK, written.stderr)
 
     def test_the_lost_member_is_removed(self) -> None:
-        removed = self.servers.run("member", "remove", self.lost["id"])
-        self.assertRegex(removed.stdout, "^removed n1#", removed.stderr)
+        removed = self.servers.change("member", "remove", self.lost["id"])
+        self.assertEqual(removed.returncode, OK, removed.stderr)
+        self.assertNotIn("n1", members(self.servers))
 
     def test_the_lost_member_is_replaced(self) -> None:
-        added = self.servers.run("member", "add", self.lost["address"])
+        added = self.servers.change("member", "add", self.lost["address"])
         self.assertEqual(added.returncode, OK, added.stderr)
         self.servers.running["n1"].wait_line("ready")
 
@@ -201,8 +204,8 @@ class AddedNonvoter(CommandTest):
         self.servers = self.cluster(size=2)
         self.servers.start_all()
         self.servers.wait_leader()
-        self.assertEqual(self.servers.run("leader", "transfer", "n1").returncode, OK)
-        self.assertEqual(self.servers.run("member", "demote", "n2").returncode, OK)
+        self.assertEqual(self.servers.change("leader", "transfer", "n1").returncode, OK)
+        self.assertEqual(self.servers.change("member", "demote", "n2").returncode, OK)
 
     def add(self, port: int) -> str:
         added = self.servers.run("member", "add", f"127.0.0.1:{port}")

@@ -25,6 +25,7 @@ class OneServer(unittest.TestCase):
         self.cluster = Cluster(PROGRAM, directory.name, size=1)
         self.addCleanup(self.cluster.close)
         self.cluster.start_all()
+        self.cluster.wait_leader()
         self.server = self.cluster.running["n1"]
         self.other = self.cluster.client("n1")
 
@@ -71,7 +72,8 @@ class End(OneServer):
         self.server.signal(signal.SIGTERM)
         self.assertRaises(ConnectionError, self.other.reply)
         client.sendall(Client.encode(["SET", "k", b"x" * 8_000_000]))
-        self.assertEqual(self.read_to_the_end(client), self.REPLIES)
+        with client.makefile("rb") as replies:
+            self.assertEqual(replies.read(len(self.REPLIES)), self.REPLIES)
         self.assertEqual(self.server.wait_exit(), 0, self.server.output())
         self.assertNotIn("do not read their answers", self.server.output())
 

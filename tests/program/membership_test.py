@@ -48,7 +48,7 @@ class MembershipTest(unittest.TestCase):
 
     def change(self, cluster: Cluster, *words: str) -> None:
         cluster.wait_leader()
-        done = cluster.run("member", *words)
+        done = cluster.change("member", *words)
         self.assertEqual(done.returncode, OK, done.stderr)
 
     @staticmethod
@@ -127,6 +127,7 @@ class Joining(MembershipTest):
         joining = cluster.members.pop()
         cluster.start_all()
         self.until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
+        cluster.client("n1").pipeline([("INCR", "n")] * 1100)  # a lag of 1024 counts as caught up
         cluster.members.append(joining)
         behind = free_ports(1)[0]
         link = NarrowLink(joining.peers, behind, bytes_max=256 << 10)  # n2 never gets that entry

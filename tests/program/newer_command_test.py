@@ -37,7 +37,7 @@ class NewerCommand(unittest.TestCase):
         cluster = Cluster(PROGRAM, directory.name, size=1)
         self.addCleanup(cluster.close)
         cluster.start_all()
-        cluster.running["n1"].wait_line("now Leader")
+        cluster.wait_leader()
         self.assertEqual(cluster.client("n1")("SET", "k", "v"), "OK")
         leader = json.loads(cluster.run("leader", "show", "--json").stdout)
         with socket.create_connection(("127.0.0.1", cluster.member("n1").peers), timeout=WAIT) as follower:

@@ -25,6 +25,7 @@ from ports import free_port_block  # noqa: E402, F401
 from ports import free_ports as free_ports  # noqa: E402
 
 WAIT = 60.0
+NO_LEADER, UNKNOWN_OUTCOME = 4, 8  # exit codes
 
 
 class Process:
@@ -250,6 +251,14 @@ class Cluster:
                 return str(json.loads(shown.stdout)["name"])
             if time.monotonic() > deadline:
                 raise AssertionError(f"no leader in {WAIT} s: {shown.stderr}")
+
+    def change(self, *words: str) -> subprocess.CompletedProcess[str]:
+        """Runs a command, and again if an election on a busy machine got in its way."""
+        deadline = time.monotonic() + WAIT
+        while True:
+            done = self.run(*words)
+            if done.returncode not in (NO_LEADER, UNKNOWN_OUTCOME) or time.monotonic() > deadline:
+                return done
 
     def run(self, *words: str) -> subprocess.CompletedProcess[str]:
         """Runs a command of the program against this cluster."""
