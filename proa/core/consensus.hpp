@@ -183,7 +183,6 @@ class Consensus {
   void append_rejected(Instant now, Progress& peer, const Replied<AppendEntriesReply>& replied);
   LogIndex step_back(Progress& peer, LogIndex rejected, LogIndex last_log);
   void append_failed(Instant now, const PeerId& to, const Sent& what);
-  void needs_newer_snapshot(Progress& peer);
   void begin_backoff(Instant now, Progress& peer);
 
   // commit.cpp: proposals and their commit
@@ -250,6 +249,8 @@ class Consensus {
   void on(Instant now, const SnapshotInstalled& installed);
   void on(Instant now, const Replied<InstallSnapshotReply>& replied);
   void compact(LogIndex too_old = {});
+  void lack_entries_for(Progress& peer);
+  void send_snapshot(const Leader& leader, Progress& peer);
   void adopt_snapshot(const SnapshotMeta& snapshot);
   void learn_from(const SnapshotMeta& snapshot);
   void restart_log(const SnapshotMeta& snapshot);

@@ -40,6 +40,7 @@ class GoFollower : public ::testing::Test {
     }
     for (const SendSnapshot& send : effects.snapshots_now) {
       sent_ = {.term = {2}, .last = server_.view().snapshot.index, .generation = send.generation};
+      end_min_ = send.end_min;
       has_sent = is_snapshot_ = true;
     }
     return has_sent;
@@ -75,6 +76,7 @@ class GoFollower : public ::testing::Test {
   Instant now_ = late();
   Sent sent_ = {};  ///< the last request to b
   bool is_snapshot_ = false;
+  LogIndex end_min_ = {};
 };
 
 // A whole term back it would reject a compacted entry, and then get a snapshot before its state.
@@ -106,15 +108,13 @@ TEST_F(GoFollower, ThatHasCompactedAnAcknowledgedEntryIsSearchedFromItsEnd) {
   EXPECT_EQ(after_rejection(90), "90");
 }
 
-// It keeps its stale entries 50 to 52 when it installs the snapshot.
-TEST_F(GoFollower, WithStaleEntriesAfterASnapshotGetsANewerOne) {
-  EXPECT_EQ(after_rejection(30), "snapshot");
-  EXPECT_EQ(after(replied(b, InstallSnapshotReply{.term = {2}, .success = true}, sent_)), "50");
-  for (const char* prev : {"52", "51", "50", "52", "51"})
-    EXPECT_EQ(after_rejection(52), prev);
-  go_on(1);
-  EXPECT_EQ(after_rejection(52), "50");
-  EXPECT_EQ(after_rejection(52), "snapshot");
+TEST_F(GoFollower, GetsNoSnapshotUntilOneCanEndAfterItsLog) {
+  for (std::uint64_t prev = 100; prev > 40; --prev)
+    ASSERT_EQ(after_rejection(105), std::to_string(prev - 1));
+  EXPECT_EQ(after_rejection(105), "nothing");
+  go_on(5);
+  EXPECT_TRUE(is_snapshot_);
+  EXPECT_EQ(end_min_, LogIndex{106});
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ struct Progress {
   Instant last_contact = {};              ///< the last reply of the current term
   ReadRound acknowledged_round = {};      ///< the newest read round that the peer answered
   bool searches_again = false;            ///< it has rejected an entry that it had acknowledged
-  bool has_rejected = false;              ///< the last append ended so
+  bool has_rejected = false;              ///< it has rejected the last probe
   std::optional<ClusterId> cluster = {};  ///< from the newest reply; see MessageHeader
   /// Set if the peer is removed from the configuration: the index of that entry. The peer gets
   /// entries until it is committed, but has no vote.

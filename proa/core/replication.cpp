@@ -8,15 +8,11 @@
 namespace proa::core {
 namespace {
 
-/// The pause before a snapshot is sent again that the peer has installed in vain.
-constexpr int kHeartbeatTimeoutsOfPause = 5;
-
 /// In a probe for hashicorp/raft, which may reject one for each entry.
 constexpr std::uint64_t kGoProbeEntriesMax = 64;
 
 /// Whether the peer acknowledged an entry and now has another one in its place, at the end of its
-/// log. Either an older copy of its disk came back, or it runs hashicorp/raft (issue 697): after it
-/// has installed a snapshot that ends where its log ends, it keeps the conflicting entry there.
+/// log.
 bool has_another_entry(LogIndex matched, LogIndex rejected, LogIndex last_log) {
   return matched > LogIndex{} && rejected == matched && last_log == matched;
 }
@@ -26,10 +22,8 @@ std::string describe_loss(const ServerId& peer, LogIndex matched, LogIndex last_
       peer.value + " had acknowledged the log up to index " + to_string(matched) + ", but ";
   if (last_log == matched) {
     return begin +
-           "has another entry there: its disk was replaced by an older copy, or it runs "
-           "hashicorp/raft and kept that entry when it installed a snapshot. The leader sends the "
-           "entries again; if it has only the snapshot, after a pause. A newer snapshot on the "
-           "leader ends this";
+           "has another entry there: its disk was replaced by an older copy. The leader sends the "
+           "entries again";
   }
   return begin + "its log now ends at " + to_string(last_log) +
          ": it lost its disk or part of it. The leader sends the entries again, but the server may "
@@ -101,22 +95,9 @@ bool Consensus::has_entries_for(const Progress& peer) const {
 void Consensus::send_entries(Leader& leader) {
   for (Progress& peer : leader.peers) {
     if (!peer.may_send()) continue;
-    if (peer.mode != Progress::Mode::snapshot && !has_entries_for(peer)) {
-      // hashicorp/raft installs a snapshot also if its log has gone beyond it, and loses entries
-      // or changes of the members then. So it must first reject all that the log has.
-      const bool may_have_more = peer.may_run_go() && !peer.has_rejected;
-      may_have_more ? peer.start_over(Progress::Mode::probe, next(last_index()), next_generation())
-                    : peer.start_over(Progress::Mode::snapshot, peer.next_index, next_generation());
-    }
+    if (peer.mode != Progress::Mode::snapshot && !has_entries_for(peer)) lack_entries_for(peer);
     if (peer.mode == Progress::Mode::snapshot) {
-      if (leader.restoring) continue;  // the state machine may refuse the newest one
-      peer.is_in_flight = true;
-      peer.catches_up_from = snapshot_.index;
-      effects_.snapshots_now.push_back({.to = peer.server.id,
-                                        .term = leader.term,
-                                        .generation = peer.generation,
-                                        .end_min = previous(log_.first_index()),
-                                        .leader_commit = commit_index_});
+      send_snapshot(leader, peer);
       continue;
     }
     const bool has_news = peer.next_index <= last_index() || peer.idle_append_due;
@@ -172,9 +153,7 @@ void Consensus::on(Instant, const PeerWritable& writable) {
 }
 
 void Consensus::on(Instant, const EntriesUnavailable& unavailable) {
-  Progress* peer = progress_of(unavailable.to, unavailable.generation);
-  if (peer == nullptr) return;
-  peer->start_over(Progress::Mode::snapshot, peer->next_index, next_generation());
+  if (Progress* peer = progress_of(unavailable.to, unavailable.generation)) lack_entries_for(*peer);
 }
 
 /// The connection failed with all its requests.
@@ -281,26 +260,11 @@ void Consensus::append_rejected(Instant now, Progress& peer,
                                 const Replied<AppendEntriesReply>& replied) {
   const AppendEntriesReply& reply = replied.message;
   const bool searched_again = peer.searches_again;
-  const bool kept_another_entry =
-      has_another_entry(peer.match_index, replied.what.prev.index, reply.last_log);
+  peer.has_rejected = peer.mode == Progress::Mode::probe;  // in a pipeline later ones may succeed
   const LogIndex before = step_back(peer, replied.what.prev.index, reply.last_log);
   peer.start_over(Progress::Mode::probe, next(before), next_generation());
-  peer.has_rejected = true;
-  if (kept_another_entry && !has_entries_for(peer)) {
-    peer.backoff_until = now + multiplied(options_.heartbeat_timeout, kHeartbeatTimeoutsOfPause);
-    return;
-  }
   const bool begins_again = replied.what.prev.index <= before && searched_again;
-  if (begins_again && peer.may_run_go()) needs_newer_snapshot(peer);
   if (begins_again || !reply.no_retry_backoff) begin_backoff(now, peer);
-}
-
-/// No entry of the peer matches any more. hashicorp/raft keeps stale entries after a snapshot that
-/// it installs, and takes no entries until it gets a snapshot that ends after those.
-void Consensus::needs_newer_snapshot(Progress& peer) {
-  peer.catches_up_from.reset();
-  if (peer.last_log < snapshot_.index)
-    peer.start_over(Progress::Mode::snapshot, peer.next_index, next_generation());
 }
 
 /// Returns the previous entry of the next probe, after the peer rejected `rejected`: one term of

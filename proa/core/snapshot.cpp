@@ -130,6 +130,33 @@ void Consensus::reply(const Received<InstallSnapshotRequest>& received,
   answer(received.id, reply, reply.success ? newest_write() : pending_writes_.newest_hard_state());
 }
 
+/// The peer gets a snapshot. A server of hashicorp/raft must first reject the end of the log: it
+/// may have stored more entries than it has acknowledged.
+void Consensus::lack_entries_for(Progress& peer) {
+  if (peer.may_run_go() && !peer.has_rejected)
+    return peer.start_over(Progress::Mode::probe, next(last_index()), next_generation());
+  peer.start_over(Progress::Mode::snapshot, peer.next_index, next_generation());
+}
+
+/// hashicorp/raft installs any snapshot, also one before its state. It keeps its entries from the
+/// end of that snapshot on, and then rejects ours (its issue 697). So its snapshot must end after
+/// its log; the driver takes a new one if necessary.
+void Consensus::send_snapshot(const Leader& leader, Progress& peer) {
+  if (leader.restoring) return;  // the state machine may refuse the newest one
+  LogIndex end_min = previous(log_.first_index());
+  if (peer.may_run_go()) {
+    if (commit_index_ <= peer.last_log) return;
+    end_min = std::max(end_min, next(peer.last_log));
+  }
+  peer.is_in_flight = true;
+  peer.catches_up_from = snapshot_.index;
+  effects_.snapshots_now.push_back({.to = peer.server.id,
+                                    .term = leader.term,
+                                    .generation = peer.generation,
+                                    .end_min = end_min,
+                                    .leader_commit = commit_index_});
+}
+
 /// After an installed snapshot, continues with the entries after it; after a failure, retries.
 void Consensus::on(Instant now, const Replied<InstallSnapshotReply>& replied) {
   const InstallSnapshotReply& reply = replied.message;

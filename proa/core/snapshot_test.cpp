@@ -442,34 +442,6 @@ TEST(SendSnapshot, FollowsARefusalOfTheEntryBeforeTheLog) {
   EXPECT_EQ(server.take_effects().snapshots_now.size(), 1U);
 }
 
-// A follower that runs hashicorp/raft keeps a conflicting entry at the end of the snapshot that it
-// installs, and then refuses the entries after it (its issue 697). A newer snapshot ends that.
-TEST(SendSnapshot, PausesWhenTheFollowerHasInstalledItInVain) {
-  std::vector<Sent> probes;
-  Consensus server = compacted_leader(probes);
-  server.step(late(), rejected(b, probes[0], 2));
-  Effects effects = server.take_effects();
-  const Sent what{.term = {2}, .last = {5}, .generation = effects.snapshots_now.at(0).generation};
-  server.step(late(), replied(b, InstallSnapshotReply{.term = {2}, .success = true}, what));
-  const SendEntries after = server.take_effects().entries_now.at(0);
-  ASSERT_EQ(after.prev.index, LogIndex{5});
-  server.step(late(), rejected(b, carry_out(server, after, late()), 5));
-
-  effects = server.take_effects();
-  EXPECT_TRUE(effects.snapshots_now.empty());
-  ASSERT_EQ(effects.incidents.size(), 1U);
-  EXPECT_THAT(effects.incidents[0].detail, ::testing::HasSubstr("has another entry there"));
-  const Sent heartbeat{.term = {2}, .kind = SentKind::heartbeat};
-  Duration waited{};
-  for (; effects.snapshots_now.empty() && waited < 10000ms; waited += 100ms) {
-    const AppendEntriesReply alive{.term = {2}, .success = true};
-    server.step(late() + waited, replied(c, alive, heartbeat));
-    server.step(late() + waited, DeadlineReached{});
-    effects = server.take_effects();
-  }
-  EXPECT_EQ(waited, 5100ms);
-}
-
 // This server has compacted the snapshot's last entry, so it cannot compare the terms.
 TEST(InstallSnapshot, OfCompactedEntriesIsAcknowledgedWithoutInstalling) {
   Consensus server{t0, trailing(0), log_of({1, 1, 1, 1, 1, 1}, {5}, {1})};

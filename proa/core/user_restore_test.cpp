@@ -97,6 +97,8 @@ TEST(UserRestore, ThatIsStoredReplacesTheLogOfALeaderThatIsDeposed) {
 TEST(UserRestore, LetsNoSnapshotBeSentUntilItHasEnded) {
   Consensus server = settled_leader();
   server.step(late(), Proposed{.first = {6}});
+  const SendEntries first = server.take_effects().entries_now.at(0);
+  server.step(late(), rejected(first.to, carry_out(server, first, late()), 1));
   const SendEntries sent = server.take_effects().entries_now.at(0);
   server.step(late(), RestoreRequested{.id = {7}, .snapshot_last = {100}});
   server.step(late(), EntriesUnavailable{.to = sent.to, .generation = sent.generation});

@@ -280,13 +280,8 @@ void Driver::carry_out(core::Effects& effects) {
     forwarders_->calls.send(forwarders_->commands.leader());
   }
   queries_.start_next(applier_.applied());
-  for (const core::Incident& incident : effects.incidents) {
+  for (const core::Incident& incident : effects.incidents)
     listener_->on_incident(incident);
-    if (incident.kind != core::Incident::Kind::peer_lost_log) continue;
-    // The peer may have installed the newest snapshot in vain; see has_another_entry in the core.
-    snapshot_taker_.take(Promise<SnapshotMeta>{parts_.runtime});
-    request_turn();
-  }
   for (const ProtocolEvent& event : effects.events)
     listener_->on_event(event);
   if (effects.removed) leave_when_applied();

@@ -291,22 +291,20 @@ TEST_F(DriverSnapshots, AreTakenAgainWhenNoReadableOneReachesTheLog) {
   EXPECT_EQ(sent().state->try_pull().chunk.size(), 10U);
 }
 
-// hashicorp/raft keeps a conflicting entry at the end of the snapshot that it installs, and refuses
-// the entries after it. A newer snapshot ends behind that entry.
-TEST_F(DriverSnapshots, AreTakenAnewForAFollowerThatInstalledOneInVain) {
-  need_to_send();
+// hashicorp/raft would keep its conflicting entry 3, and refuse the entries after it.
+TEST_F(DriverSnapshots, AreTakenAnewForAGoFollowerWhoseLogReachesTheNewest) {
+  become_leader();
+  commit_and_take_snapshot();
   commit_one();
-  runtime->loop().post([this] {
-    ScriptedPeer::Snapshot installed = std::move(sent());
-    transport->peers["c"]->snapshots.pop_front();
-    installed.done(Reply{InstallSnapshotReply{.term = {2}, .success = true}});
-  });
-  settle();
-  answer("c", Channel::append,
-         AppendEntriesReply{.term = {2}, .last_log = {3}, .no_retry_backoff = true});
-  settle();
-  settle();
-  EXPECT_EQ(snapshots->list()->front().last, (LogPosition{{2}, {4}}));
+  for (int rejections = 0; transport->peers["c"]->snapshots.empty(); ++rejections) {
+    ASSERT_LT(rejections, 400);
+    if (!transport->peers["c"]->append.empty()) {
+      answer("c", Channel::append,
+             AppendEntriesReply{.term = {2}, .last_log = {3}, .no_retry_backoff = true});
+    }
+    settle();
+  }
+  EXPECT_EQ(sent().request.snapshot.last, (LogPosition{{2}, {4}}));
 }
 
 // So neither a large snapshot nor a slow peer takes much memory.
