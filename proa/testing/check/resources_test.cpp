@@ -43,6 +43,13 @@ TEST_F(ResourcesOfAServer, MayReachEachLimit) {
             "");
 }
 
+TEST_F(ResourcesOfAServer, IncludeTheForwardedCommandsOfTwoBatches) {
+  config.forward_to_leader = true;
+  config.apply_entries_max = 100;
+  EXPECT_EQ(beyond({.open_waiters = 285}),
+            "285 entries that are taken up and not answered, at most 284");
+}
+
 TEST_F(ResourcesOfAServer, ExceedALimitWithOneMore) {
   EXPECT_EQ(beyond({.inbox_proposals = 11}), "11 proposals in the inbox, at most 10");
   EXPECT_EQ(beyond({.inbox_bytes = 1001}), "1001 bytes of proposals in the inbox, at most 1000");
