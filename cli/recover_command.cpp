@@ -102,7 +102,7 @@ void show_plan(const server::Recovery& recovery, const Configuration& members,
     line(table(rows) +
          "\nRun the command with the same file on each of them before you start one. All their "
          "logs\n"
-         "must end in the same term. Leave a server with an earlier term out of the file.");
+         "must end at the same term and index. Leave a server with an older log out of the file.");
   }
   const std::string left = ids_of(left_out(recovery, members));
   if (left.empty()) return;
