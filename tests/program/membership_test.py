@@ -60,6 +60,12 @@ class MembershipTest(unittest.TestCase):
                 for member in listed}
 
     @staticmethod
+    def id_of(cluster: Cluster, name: str) -> str:
+        """A removal can be repeated only with the whole id."""
+        listed = json.loads(cluster.change("member", "list", "--json").stdout)["members"]
+        return str(next(member["id"] for member in listed if member["name"] == name))
+
+    @staticmethod
     def move(cluster: Cluster, name: str, port: int) -> None:
         cluster.members = [member._replace(peers=port) if member.name == name else member
                            for member in cluster.members]
@@ -69,7 +75,7 @@ class MovedWhileDown(MembershipTest):
     def restart_elsewhere_after(self, change: str) -> Cluster:
         cluster = self.with_a_key()
         self.assertEqual(cluster.stop("n3"), OK)
-        self.change(cluster, change, "n3")
+        self.change(cluster, change, self.id_of(cluster, "n3"))
         self.move(cluster, "n3", free_ports(1)[0])
         cluster.start("n3")
         return cluster
@@ -135,7 +141,7 @@ class Joining(MembershipTest):
         keeps_its_leader = ("--heartbeat", "30s", "--election", "30s")
         server = cluster.start("n2", "--peer-listen", f"127.0.0.1:{behind}", *keeps_its_leader)
         self.assertTrue(link.cut.wait(WAIT))
-        self.change(cluster, "remove", "n2")
+        self.change(cluster, "remove", self.id_of(cluster, "n2"))
         server.wait_line("was removed from the cluster")
         self.assertEqual(sorted(self.members(cluster)), ["n1"])
 
