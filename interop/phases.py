@@ -96,8 +96,8 @@ def leave_a_tail(cluster, leader):
 
 
 def phase_repair_after_a_long_term(cluster, rows):
-    """The Go server has entries of a term in which it led and committed nothing. The Proa leader
-    steps back to the start of the long term before, so its first request ends before those entries.
+    """The Go server has entries of a term in which it led and committed nothing. It would apply
+    them if the Proa leader stepped back to the start of the long term before.
     """
     first = cluster.make_leader("cpp")
     go, = cluster.of_kind("go")

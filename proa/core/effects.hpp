@@ -66,14 +66,6 @@ struct SendEntries {
   LogIndex commit = {};
   Generation generation = {};
   ReadRound round = {};
-  bool is_to_proa = false;  ///< false: the peer may run hashicorp/raft
-
-  /// The commit index for a request that ends at `last`. hashicorp/raft commits up to the end of
-  /// its own log, where entries after `last` may be stale. Proa needs the whole index, to know
-  /// whether it may campaign.
-  LogIndex commit_in_request(LogIndex last) const {
-    return is_to_proa || commit < last ? commit : last;
-  }
   friend bool operator==(const SendEntries&, const SendEntries&) = default;
 };
 
@@ -83,7 +75,7 @@ struct SendSnapshot {
   PeerId to = {};
   Term term = {};
   Generation generation = {};
-  LogIndex end_min = {};  ///< a snapshot that ends before this leaves a gap to the log
+  LogIndex end_min = {};  ///< the peer cannot go on after a snapshot that ends before this
   LogIndex leader_commit = {};
   friend bool operator==(const SendSnapshot&, const SendSnapshot&) = default;
 };

@@ -11,6 +11,8 @@ namespace proa::core {
 /// appendEntries.
 void Consensus::on(Instant now, const Received<AppendEntriesInfo>& received) {
   const AppendEntriesInfo& request = received.message;
+  // A deposed leader of hashicorp/raft may send entries of its successor under its own term.
+  if (request.term < term()) return refuse(received);
   if (const Result<void> checked = check(request); !checked) {
     report(Incident::Kind::malformed_request, request.leader, checked.error().detail);
     return refuse(received);

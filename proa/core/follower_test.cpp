@@ -21,6 +21,8 @@ TEST(AppendEntries, OfAnOldTermIsRefusedWithTheCurrentTerm) {
   server.step(t0, received(append(b, {4}, {{1}, {1}}, {4})));
   EXPECT_EQ(server.take_effects().send_now, (std::vector{refused({5}, 1)}));
   EXPECT_FALSE(server.view().leader);
+  server.step(t0, received(append(b, {4}, {{1}, {1}}, {5})));  // as a deposed Go leader may
+  EXPECT_TRUE(server.take_effects().incidents.empty());
 }
 
 // Paper Figure 2, AppendEntries 2: reply false if the log has no entry at prevLogIndex whose term

@@ -173,7 +173,7 @@ class Repair {
       }
       for (Sent part = all;; part.prev = position(part.last)) {
         part.last = std::min(all.last, part.prev.index + request_entries_);
-        requests_.push_back({.sent = part, .commit = entries.commit_in_request(part.last)});
+        requests_.push_back({.sent = part, .commit = entries.commit});
         if (part.last == all.last) break;
       }
     }

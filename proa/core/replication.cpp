@@ -117,7 +117,6 @@ SendEntries Consensus::next_append(Leader& leader, const Progress& peer) const {
       .commit = commit_index_,
       .generation = peer.generation,
       .round = leader.reads.round_to_send(),
-      .is_to_proa = !peer.may_run_go(),
   };
   // A probe may be refused, so it is only one request.
   if (peer.mode == Progress::Mode::probe) {
@@ -270,8 +269,8 @@ void Consensus::append_rejected(Instant now, Progress& peer,
 /// Returns the previous entry of the next probe, after the peer rejected `rejected`: one term of
 /// the leader's log earlier, or the end of the peer's log if it is shorter (paper §5.3, "If
 /// desired, the protocol can be optimized"). A server of hashicorp/raft relies on a leader that
-/// steps back by single entries: below the last entry that matches it may have compacted entries,
-/// or have stale ones from before a snapshot.
+/// steps back by single entries. It commits up to the end of its own log, so the first request that
+/// it accepts must replace its stale entries. It may also have compacted earlier ones.
 LogIndex Consensus::step_back(Progress& peer, LogIndex rejected, LogIndex last_log) {
   const LogIndex matched = peer.match_index;
   const LogIndex end_of_both = std::min(last_log, last_index());

@@ -277,16 +277,16 @@ void TestCluster::send_entries(TestServer& server, const SendEntries& send) {
   if (range.size() > setup_.append_entries_max) {
     range.last = previous(range.first) + setup_.append_entries_max;
   }
-  const LogIndex last = range.empty() ? send.prev.index : range.last;
   Carried carried{.entries = server.log.slice(range)};
   carried.message = AppendEntriesInfo{
       .term = send.term,
       .leader = sender(server.id),
       .prev_log = send.prev,
       .entries = log_of(carried.entries, send.prev).summary(),
-      .leader_commit = send.commit_in_request(last),
+      .leader_commit = send.commit,
       .cluster = server.core->cluster(),
   };
+  const LogIndex last = range.empty() ? send.prev.index : range.last;
   const Sent what{.term = send.term,
                   .prev = send.prev,
                   .last = last,

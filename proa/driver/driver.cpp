@@ -387,11 +387,12 @@ SnapshotPoint Driver::snapshot_point() const {
   // The core may have a restored snapshot that the state machine is still to get.
   LogIndex applied = std::max(applier_.applied(), now.snapshot.index);
   // Without the no-ops and barriers at the end, a state machine with all commands in its own
-  // storage has the whole snapshot (Fsm::durable_index). But the log must not fill with them.
+  // storage has the whole snapshot (Fsm::durable_index). But the log must not fill with them, and a
+  // peer may need a snapshot that ends after them.
   const LogIndex changed = std::max(applier_.last_change(), now.snapshot.index);
   const IndexRange without_change{.first = next(changed), .last = applied};
   const std::uint64_t most = std::min(parts_.config.snapshot_threshold, kEntriesWithoutChangeMax);
-  if (without_change.size() <= most) applied = changed;
+  if (without_change.size() <= most && !snapshot_taker_.replaces_newest()) applied = changed;
   const std::optional<Term> term = core_.term_at(applied);
   PROA_ASSERT(term.has_value());  // the log reaches back to the newest snapshot
   return {.applied = {.term = *term, .index = applied},

@@ -168,6 +168,8 @@ TEST_F(DriverCalls, ConnectsToTheNewAddressOfAServer) {
   change(core::ChangeKind::add_voter, {.id = {"c"}, .address = {"elsewhere"}});
   settle();
   EXPECT_EQ(transport->addresses["c"], "elsewhere");
+  for (const ProtocolEvent& event : listener->events)
+    EXPECT_FALSE(std::holds_alternative<HeartbeatFailed>(event)) << "that was at the old address";
 }
 
 TEST_F(DriverCallsWithoutCache, SendsEntriesToAServerThatMovedWhileItReadForIt) {
@@ -182,29 +184,6 @@ TEST_F(DriverCallsWithoutCache, SendsEntriesToAServerThatMovedWhileItReadForIt) 
   run_for(450ms);
   ASSERT_EQ(transport->addresses["c"], "elsewhere");
   EXPECT_FALSE(transport->peers["c"]->append.empty());
-}
-
-// hashicorp/raft would commit its own entries after those of the request.
-TEST_F(DriverCalls, TellsOnlyAProaServerOfCommittedEntriesAfterThoseOfTheRequest) {
-  become_leader();
-  propose(8);
-  settle();
-  while (!transport->peers["b"]->append.empty()) {
-    accept_append("b");
-    settle();
-  }
-  ASSERT_EQ(listener->view.commit_index, LogIndex{10});
-  const auto commit_after_a_rejection = [this](MessageHeader header) {
-    answer("c", Channel::append,
-           AppendEntriesReply{.term = {2}, .no_retry_backoff = true, .header = std::move(header)});
-    settle();
-    const auto& probe = std::get<AppendEntriesRequest>(transport->peers["c"]->append.at(0).request);
-    return std::pair{probe.entries.last_index().value, probe.leader_commit.value};
-  };
-  const auto [last, commit] = commit_after_a_rejection({});
-  EXPECT_LT(last, 10U);
-  EXPECT_EQ(commit, last);
-  EXPECT_EQ(commit_after_a_rejection({.cluster = ClusterId{}}).second, 10U);
 }
 
 TEST_F(DriverCalls, ReportsWhetherAChangeMayHaveHappenedWhenTheLeaderStepsDown) {

@@ -295,7 +295,11 @@ TEST_F(DriverSnapshots, AreTakenAgainWhenNoReadableOneReachesTheLog) {
 TEST_F(DriverSnapshots, AreTakenAnewForAGoFollowerWhoseLogReachesTheNewest) {
   become_leader();
   commit_and_take_snapshot();
-  commit_one();
+  EXPECT_EQ(inbox->push(Proposal{.kind = EntryKind::barrier, .waiter = Promise<LogIndex>{runtime}}),
+            Inbox::Pushed::wake_loop);  // an ordinary snapshot would end before it
+  runtime->loop().post([this] { driver->take_calls(); });
+  settle();
+  accept_append("b");
   for (int rejections = 0; transport->peers["c"]->snapshots.empty(); ++rejections) {
     ASSERT_LT(rejections, 400);
     if (!transport->peers["c"]->append.empty()) {

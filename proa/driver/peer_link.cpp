@@ -149,7 +149,7 @@ bool PeerLink::transmit_append(const core::SendEntries& entries, LogPosition pre
                                        .leader = parts_.self,
                                        .prev_log = previous_entry,
                                        .entries = std::move(part),
-                                       .leader_commit = entries.commit_in_request(last.index)},
+                                       .leader_commit = entries.commit},
                   {.sent = sent});
 }
 
@@ -259,8 +259,10 @@ void PeerLink::close() {
   const std::unique_ptr<Peer> closing = std::exchange(peer_, nullptr);
   if (const auto sender = std::exchange(snapshot_sender_, nullptr)) step_failure(sender->sent());
   for (auto& channel : outstanding_) {
-    for (const Outstanding& request : std::exchange(channel, {}))
-      step_failure(request.sent);
+    for (const Outstanding& request : std::exchange(channel, {})) {
+      // A failed heartbeat would make the server unreachable also at its new address.
+      if (request.sent.kind != core::SentKind::heartbeat) step_failure(request.sent);
+    }
   }
 }
 

@@ -9,8 +9,7 @@
 namespace proa::driver {
 namespace {
 
-/// The newest readable snapshot that ends at `end_min` or later. After an earlier one the peer
-/// would need entries that this server has removed from its log. `failures` lists unreadable
+/// The newest readable snapshot that ends at `end_min` or later. `failures` lists unreadable
 /// snapshots.
 Result<OpenSnapshot> open_newest(const SnapshotStore& store, LogIndex end_min,
                                  std::string& failures) {

@@ -60,9 +60,9 @@ class SnapshotTaker {
   void reload(const ReloadableConfig& config) { config_ = config; }
   /// Errors: nothing_new_to_snapshot, busy, those of Fsm::snapshot and Snapshot::write_to.
   void take(Promise<SnapshotMeta> promise);
-  /// The newest snapshot cannot be read: takes another one even if nothing was applied since. Also
-  /// takes the first one, if the log lacks entries.
+  /// No stored snapshot can be sent to a peer: takes another one even if nothing was applied since.
   void replace_newest();
+  bool replaces_newest() const { return replaces_; }
   /// Opens a stored snapshot for a caller: `id`, or the newest one if that is empty.
   void open(std::string id, Promise<OpenSnapshot> promise);
   bool busy() const { return busy_; }
