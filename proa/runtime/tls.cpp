@@ -13,7 +13,6 @@ namespace proa {
 namespace {
 
 using detail::TlsConnection;
-using detail::TlsExpectation;
 using detail::TlsHandshake;
 
 constexpr Duration kAcceptLimit = std::chrono::seconds{10};

@@ -54,7 +54,7 @@ void set_protocol(SSL_CTX* context) {
 std::shared_ptr<X509> first_to_expire(SSL_CTX* context) {
   X509* first = ::SSL_CTX_get0_certificate(context);
   STACK_OF(X509)* intermediates = nullptr;
-  SSL_CTX_get_extra_chain_certs(context, &intermediates);
+  SSL_CTX_get_extra_chain_certs(context, static_cast<void*>(&intermediates));
   const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> verifying{::X509_STORE_CTX_new(),
                                                                              ::X509_STORE_CTX_free};
   if (verifying != nullptr &&
