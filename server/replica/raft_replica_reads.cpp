@@ -20,6 +20,14 @@ constexpr std::size_t kCopiedRepliesBytesMax = std::size_t{1} << 20;
 /// For Write::client of ExpireCommands: each has a number of its own, so none waits for others.
 constexpr std::uint64_t kFirstExpiryClient = std::uint64_t{1} << 63;
 
+/// A follower has applied more than the cluster has committed.
+Failure other_data_error(LogIndex committed, LogIndex applied) {
+  return refused(Errc::protocol_error,
+                 "this server has other data than the leader, after an interrupted restore or a "
+                 "recovery: it has applied index " +
+                     to_string(applied) + " of " + to_string(committed) + "; replace this server");
+}
+
 }  // namespace
 
 void RaftReplica::read(std::vector<Read> batch) {
@@ -142,6 +150,7 @@ void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond
     if (!index) return respond(fail(std::move(index).error()));
     const auto self = weak.lock();
     if (self == nullptr) return respond(fail(stopped_error()));
+    if (*index < read.applied) return respond(other_data_error(*index, read.applied));
     respond(self->answer_forwarded(*index, read));
   });
 }

@@ -9,6 +9,7 @@ import json
 import select
 import shutil
 import socket
+import subprocess
 import sys
 import tempfile
 import threading
@@ -178,6 +179,38 @@ class LostState(MembershipTest):
         self.change(cluster, "add", f"127.0.0.1:{cluster.member('n3').peers}")
         cluster.running["n3"].wait_line("this server has caught up")
         self.refuses_without_its_state(cluster, "n3")
+
+
+class UnequalLogs(MembershipTest):
+    def test_a_server_that_was_recovered_with_more_entries_answers_no_read_from_them(self) -> None:
+        cluster = self.with_a_key()
+        cluster.close()
+        for member in cluster.members[:2]:
+            shutil.copytree(member.data, member.data.with_suffix(".short"))
+        cluster.start_all()
+        for _ in range(50):
+            self.until_answered(cluster.client("n3"), "SET", "k", "lost")
+        self.until_answered(cluster.client("n3"), "GET", "k")
+        cluster.close()
+        for member in cluster.members[:2]:
+            shutil.rmtree(member.data)
+            member.data.with_suffix(".short").rename(member.data)
+        peers = cluster.directory / "peers.json"
+        peers.write_text(json.dumps([{"id": member.name, "address": f"127.0.0.1:{member.peers}"}
+                                     for member in cluster.members]))
+        for member in cluster.members:
+            subprocess.run([PROGRAM, "recover", member.data, "--yes", "--peers", peers],
+                           capture_output=True, timeout=WAIT, check=True)
+        for name in ("n1", "n2"):
+            cluster.start(name)
+        cluster.start("n3", "--heartbeat", "1m", "--election", "1m").wait_line("ready")
+        deadline = time.monotonic() + WAIT
+        while time.monotonic() < deadline:
+            with self.assertRaises(RedisError) as refusal:
+                cluster.client("n3")("GET", "k")
+            if "has other data than the leader" in str(refusal.exception):
+                return
+        self.fail(refusal.exception)
 
 
 class ListOfOne(MembershipTest):
