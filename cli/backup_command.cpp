@@ -130,7 +130,9 @@ Exit run_restore(const ClusterOptions& options, const std::string& path, bool ye
     if (!last) return report(last.error());
     const auto done =
         client.call(last->leader, CallKind::restore_piece, last->body, kSnapshotLimit);
-    if (!done) return report_change(done.error(), "run proa restore again");
+    if (!done)
+      return report_change(done.error(),
+                           "keep clients away, start every server, then run proa restore again");
     line("restored");
     return Exit::ok;
   });

@@ -138,7 +138,7 @@ Exit recover(const RecoverOptions& options) {
                   "scripts confirm with --yes");
   }
   if (const auto done = recovery->run(*members); !done) return report(done.error());
-  line("recovered; start it with proa serve as before");
+  line("recovered; start it with proa serve as before, with any new addresses in --cluster");
   return Exit::ok;
 }
 
