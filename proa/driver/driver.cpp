@@ -414,6 +414,10 @@ Result<void> Driver::check_sender(const Sender& sender, const MessageHeader& hea
   return checked;
 }
 
+void Driver::note_leader(Term term, const MessageHeader& header) {
+  if (view_.term <= term) cluster_of_leader_ = header.cluster.value_or(ClusterId{});
+}
+
 void Driver::on_request(Request&& request, Respond respond) {
   if (!running()) return respond(fail(shutdown_error(Outcome::not_executed)));
   if (Result<void> checked = check_sender(sender_of(request), header_of(request)); !checked) {
@@ -423,6 +427,8 @@ void Driver::on_request(Request&& request, Respond respond) {
     return respond(Reply{RequestPreVoteReply{
         .header = {.cluster = core_.cluster(), .server = parts_.config.local_id}}});
   }
+  if (const auto* append = std::get_if<AppendEntriesRequest>(&request))
+    note_leader(append->term, append->header);
   requests_.receive(std::move(request), std::move(respond));
 }
 
@@ -436,6 +442,7 @@ void Driver::on_snapshot(InstallSnapshotRequest&& request, std::shared_ptr<ByteP
     state->stop(checked.error());
     return respond(fail(std::move(checked).error()));
   }
+  note_leader(request.term, request.header);
   requests_.receive(request, std::move(state),
                     snapshot_pause_.delaying(request, std::move(respond)));
   if (installer_.busy()) installer_.on_next_request(request, core_.view());

@@ -80,7 +80,11 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   /// Leaves the cluster at once and completes every future. Nothing runs afterwards.
   void close();
 
-  ClusterId cluster() const { return core_.cluster(); }  ///< 0: not known yet
+  /// For calls to other servers. A new server may forward requests before it has the identity of
+  /// its cluster; it then has that of its leader. 0: not known.
+  ClusterId cluster() const {
+    return core_.cluster() != ClusterId{} ? core_.cluster() : cluster_of_leader_;
+  }
   /// Config::published of a leader, for errors that name it.
   void set_leader_published(ServerId leader, std::string text);
 
@@ -146,6 +150,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   Promise<LogIndex> index_for(const ServerId& follower, LogIndex committed, OnIndex done);
 
   Result<void> check_sender(const Sender& sender, const MessageHeader& header);
+  void note_leader(Term term, const MessageHeader& header);
   void on_request(Request&& request, Respond respond) override;
   void on_snapshot(InstallSnapshotRequest&& request, std::shared_ptr<BytePipe> state,
                    Respond respond) override;
@@ -173,6 +178,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   LoadMetrics load_metrics_;
   LogCache log_cache_;
   RefusedSenders refused_senders_;
+  ClusterId cluster_of_leader_ = {};
   OpenRequests requests_;
   LogWriter writer_;
   Queries queries_;

@@ -62,5 +62,20 @@ TEST_F(DriverForwarding, ACommandFailsIfItsPlaceComesAfterACommitOfTheNextTerm) 
   EXPECT_EQ(answered(), "leadership_lost");
 }
 
+// Otherwise a server of another cluster at the leader's address could answer its calls.
+TEST_F(DriverForwarding, AServerWithoutAnIdentityCallsInTheClusterOfItsLeader) {
+  for (const std::uint64_t term : {3U, 2U}) {
+    runtime->loop().post([this, term] {
+      transport->events->on_request(AppendEntriesRequest{.term = {term},
+                                                         .leader = {.id = {"b"}, .address = {"b"}},
+                                                         .heartbeat = true,
+                                                         .header = {.cluster = ClusterId{term}}},
+                                    [](const Result<Reply>&) {});
+    });
+    settle();
+    EXPECT_EQ(driver->cluster(), ClusterId{3});
+  }
+}
+
 }  // namespace
 }  // namespace proa::driver
