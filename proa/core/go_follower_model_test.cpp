@@ -17,6 +17,7 @@ using Terms = std::vector<std::uint64_t>;  ///< of the leader's entries by their
 struct GoServer {
   bool has_wal = false;  ///< raft-wal allows no gap in the log; raft-boltdb does
   std::uint64_t trailing = 0;
+  MessageHeader header = {};  ///< empty before version 1.3.7
   std::map<std::uint64_t, std::uint64_t> log = {};
   LogPosition last_log = {};  ///< stays when a snapshot removes that entry
   LogPosition snapshot = {};
@@ -25,7 +26,7 @@ struct GoServer {
   LogPosition last() const { return snapshot.index <= last_log.index ? last_log : snapshot; }
 
   AppendEntriesReply append(const Sent& request, LogIndex commit, const Terms& terms) {
-    AppendEntriesReply reply{.term = request.term, .last_log = last().index};
+    AppendEntriesReply reply{.term = request.term, .last_log = last().index, .header = header};
     reply.no_retry_backoff = !has(request.prev);
     reply.success = !reply.no_retry_backoff && store(request, terms);
     if (!reply.success) return reply;
@@ -38,9 +39,11 @@ struct GoServer {
   }
 
   void install(LogPosition end, const Terms& terms) {
-    for (auto entry = log.upper_bound(end.index.value); entry != log.end(); ++entry)
-      EXPECT_FALSE(matches(*entry, terms)) << "has the entries after the snapshot";
-    EXPECT_LE(applied, end.index.value) << "goes back";
+    if (header != MessageHeader{}) {  // otherwise the leader cannot know that it runs Go
+      for (auto entry = log.upper_bound(end.index.value); entry != log.end(); ++entry)
+        EXPECT_FALSE(matches(*entry, terms)) << "has the entries after the snapshot";
+      EXPECT_LE(applied, end.index.value) << "goes back";
+    }
     applied = end.index.value;
     snapshot = end;
     has_wal ? log.clear() : compact();
@@ -130,6 +133,7 @@ class Repair {
     const std::uint64_t shared = random_.percent(70) ? last() : random_.between(1, last());
     const std::uint64_t end = shared + (random_.percent(70) ? random_.below(30) : 0);
     go_ = {.has_wal = random_.percent(50), .trailing = random_.below(20)};
+    if (random_.percent(70)) go_.header.server = b;
     for (std::uint64_t index = 1; index <= end; ++index)
       go_.log[index] = index <= shared ? terms_[index] : 3;
     go_.last_log = {.term = {go_.log[end]}, .index = {end}};

@@ -57,7 +57,7 @@ class GoFollower : public ::testing::Test {
     return is_snapshot_ ? "snapshot" : to_string(sent_.prev.index);
   }
   std::string after_rejection(std::uint64_t last_log) {
-    return after(rejected_by_go(b, sent_, last_log));
+    return after(rejected(b, sent_, last_log, header_));
   }
   /// Commits `count` entries with c and takes a snapshot of all.
   void go_on(std::uint32_t count) {
@@ -74,6 +74,7 @@ class GoFollower : public ::testing::Test {
                                                {{voters({a, b, c}), {1}}}),
                              .commit_hint = {50}}}};
   Instant now_ = late();
+  MessageHeader header_ = {.server = b};
   Sent sent_ = {};  ///< the last request to b
   bool is_snapshot_ = false;
   LogIndex end_min_ = {};
@@ -115,6 +116,15 @@ TEST_F(GoFollower, GetsNoSnapshotUntilOneCanEndAfterItsLog) {
   go_on(5);
   EXPECT_TRUE(is_snapshot_);
   EXPECT_EQ(end_min_, LogIndex{106});
+}
+
+// It may be a Proa server, and the leader may commit nothing without it.
+TEST_F(GoFollower, WithoutHeaderDoesNotWaitForCommits) {
+  header_ = {};
+  for (std::uint64_t prev = 100; prev > 40; --prev)
+    ASSERT_EQ(after_rejection(105), std::to_string(prev - 1));
+  EXPECT_EQ(after_rejection(105), "snapshot");
+  EXPECT_EQ(end_min_, LogIndex{40});
 }
 
 }  // namespace

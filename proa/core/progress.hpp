@@ -27,6 +27,7 @@ struct Progress {
   bool searches_again = false;            ///< it has rejected an entry that it had acknowledged
   bool has_rejected = false;              ///< it has rejected the last probe
   std::optional<ClusterId> cluster = {};  ///< from the newest reply; see MessageHeader
+  bool names_itself = false;              ///< the header of that reply has its id
   /// Set if the peer is removed from the configuration: the index of that entry. The peer gets
   /// entries until it is committed, but has no vote.
   std::optional<LogIndex> removed_at = {};
@@ -47,8 +48,10 @@ struct Progress {
   Instant idle_append_at = {};
 
   bool has_vote() const { return server.suffrage == Suffrage::voter && !removed_at; }
-  /// Also true of a server that has not answered yet.
+  /// Also true of a server that has not answered yet, or whose transport drops the header.
   bool may_run_go() const { return !cluster; }
+  /// hashicorp/raft sends its id from version 1.3.7 on.
+  bool runs_go() const { return may_run_go() && names_itself; }
   bool may_send() const { return !waits_for_driver && !is_in_flight && !backoff_until; }
 
   /// Continues at `from`. The new generation makes the leader ignore replies to earlier requests.

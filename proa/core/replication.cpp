@@ -206,6 +206,7 @@ void Consensus::on(Instant now, const Replied<AppendEntriesReply>& replied) {
   if (peer == nullptr) return;
 
   peer->cluster = reply.header.cluster;
+  peer->names_itself = !reply.header.server.value.empty();
   peer->last_log = reply.last_log;
   if (replied.what.kind == SentKind::heartbeat) peer->applied_index = reply.applied;
   note_contact(now, *peer, replied.what);
@@ -261,8 +262,11 @@ void Consensus::append_rejected(Instant now, Progress& peer,
   const bool searched_again = peer.searches_again;
   peer.has_rejected = peer.mode == Progress::Mode::probe;  // in a pipeline later ones may succeed
   const LogIndex before = step_back(peer, replied.what.prev.index, reply.last_log);
-  peer.start_over(Progress::Mode::probe, next(before), next_generation());
   const bool begins_again = replied.what.prev.index <= before && searched_again;
+  // An old Go server has got a snapshot that ends within its stale entries; see send_snapshot.
+  const bool needs_snapshot = begins_again && peer.may_run_go() && !peer.runs_go();
+  peer.start_over(needs_snapshot ? Progress::Mode::snapshot : Progress::Mode::probe, next(before),
+                  next_generation());
   if (begins_again || !reply.no_retry_backoff) begin_backoff(now, peer);
 }
 

@@ -140,14 +140,14 @@ void Consensus::lack_entries_for(Progress& peer) {
 
 /// hashicorp/raft installs any snapshot, also one before its state. It keeps its entries from the
 /// end of that snapshot on, and then rejects ours (its issue 697). So its snapshot must end after
-/// its log; the driver takes a new one if necessary.
+/// its log; the driver takes a new one if necessary. Only a peer that is known to run Go waits for
+/// that: the commits that it waits for may need it.
 void Consensus::send_snapshot(const Leader& leader, Progress& peer) {
   if (leader.restoring) return;  // the state machine may refuse the newest one
   LogIndex end_min = previous(log_.first_index());
-  if (peer.may_run_go()) {
-    if (commit_index_ <= peer.last_log) return;
-    end_min = std::max(end_min, next(peer.last_log));
-  }
+  const bool can_end_after_its_log = peer.last_log < commit_index_;
+  if (peer.runs_go() && !can_end_after_its_log) return;
+  if (peer.may_run_go() && can_end_after_its_log) end_min = std::max(end_min, next(peer.last_log));
   peer.is_in_flight = true;
   peer.catches_up_from = snapshot_.index;
   effects_.snapshots_now.push_back({.to = peer.server.id,

@@ -175,8 +175,4 @@ inline Input rejected(const ServerId& from, const Sent& what, std::uint64_t last
                  what);
 }
 
-inline Input rejected_by_go(const ServerId& from, const Sent& what, std::uint64_t last_log) {
-  return rejected(from, what, last_log, {});
-}
-
 }  // namespace proa::core::test
