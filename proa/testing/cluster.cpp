@@ -1,5 +1,7 @@
 #include "proa/testing/cluster.hpp"
 
+#include <algorithm>
+#include <exception>
 #include <utility>
 
 #include "proa/testing/replay/journal.hpp"
@@ -14,7 +16,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kFaultPhaseExtra = 600s;  ///< for the wanted number of commands
+/// For the wanted number of commands: a second for each, and at least this.
+constexpr Duration kFaultPhaseExtra = 600s;
 
 World world_of(const ClusterOptions& options, std::uint64_t seed, TapeDeck* deck) {
   Choices random{seed, deck, "world"};
@@ -34,10 +37,22 @@ World world_of(const ClusterOptions& options, std::uint64_t seed, TapeDeck* deck
   }
   world.cluster.config.shutdown_on_remove = false;  // a removed server must be able to return
   world.cluster.config.no_snapshot_restore_on_start = false;  // make_fsm gives the initial state
+  // A recovery needs a snapshot, which a state machine may refuse.
+  world.nemesis.weights[static_cast<std::size_t>(Move::recover)] = 0;
   return world;
 }
 
 std::uint64_t draw_checkpoints(Random random) { return std::uint64_t{1} << random.below(4); }
+
+/// An exception of a workload's check is a finding too, so that it gets a seed.
+template <class Check>
+std::string result_of(const Check& check) {
+  try {
+    return check();
+  } catch (const std::exception& thrown) {
+    return std::string{"it threw: "} + thrown.what();
+  }
+}
 
 /// What a person sees who looks for the cause of a finding.
 bool is_important(const JournalEvent& event) {
@@ -70,7 +85,8 @@ class WorkloadRequests final : public Requests {
   }
   void acknowledged(AttemptId attempt, const Applied& applied) override {
     commands_.acknowledged(attempt, applied.index, applied.index.value);
-    std::string wrong = workload_.check_answer(commands_.command_of(attempt), applied);
+    std::string wrong =
+        result_of([&] { return workload_.check_answer(commands_.command_of(attempt), applied); });
     if (!wrong.empty()) violated_("check_answer: " + std::move(wrong));
   }
   void failed(AttemptId attempt, const Error& error) override { commands_.failed(attempt, error); }
@@ -178,18 +194,21 @@ class Cluster::Inner {
             .replicas = replicas_,
             .opened = [this,
                        server] { return machinery().invariants().shadow(server).opened.index; },
-            .violated = violated()});
+            .violated = violated(),
+            .keeps_batches = server == seed_ % (2 * options_.servers)});
   }
 
   FaultPhase fault_phase() const {
+    const Duration extra =
+        std::max(kFaultPhaseExtra, multiplied(1s, options_.acknowledged_at_least));
     return {.at_least = options_.under_fire,
-            .at_most = options_.under_fire + kFaultPhaseExtra,
+            .at_most = (Instant{options_.under_fire} + extra).since_start,
             .commands_wanted = options_.acknowledged_at_least,
             .commands_required = options_.acknowledged_at_least};
   }
 
   std::string check_always() {
-    const std::string wrong = workload_.check_always(face_);
+    const std::string wrong = result_of([&] { return workload_.check_always(face_); });
     return wrong.empty() ? wrong : "check_always: " + wrong;
   }
 
@@ -202,7 +221,7 @@ class Cluster::Inner {
       if (fsm(server) == nullptr || fsm(server)->last_command() != last) continue;
       static_cast<WatchedFsm*>(machinery().fsm(server))->compare("settled " + when);
     }
-    std::string wrong = workload_.check_quiet(face_);
+    std::string wrong = result_of([&] { return workload_.check_quiet(face_); });
     if (!wrong.empty()) {
       machinery().invariants().violated("check_quiet, " + when + ": " + std::move(wrong));
     }
@@ -230,6 +249,13 @@ std::uint64_t Cluster::seed() const { return inner_->seed(); }
 Instant Cluster::now() const { return inner_->machinery().scheduler().now(); }
 std::size_t Cluster::size() const { return inner_->machinery().size(); }
 std::optional<std::size_t> Cluster::leader() const { return inner_->machinery().leader(); }
+bool Cluster::is_member(std::size_t server) const {
+  const std::optional<std::size_t> leading = leader();
+  if (!leading) return false;
+  const SimCluster& cluster = inner_->machinery();
+  const Status status = cluster.raft(*leading)->status();
+  return status.latest_configuration.configuration.is_member(cluster.server(server).id);
+}
 const Fsm* Cluster::fsm(std::size_t server) const {
   const WatchedFsm* watched = inner_->fsm(server);
   return watched == nullptr ? nullptr : &watched->inner();

@@ -43,8 +43,8 @@ class Workload {
   virtual std::string check_answer(ByteView /*command*/, const Applied& /*answer*/) { return {}; }
   /// Checks what must hold on every server after every event of the simulation.
   virtual std::string check_always(const Cluster& /*cluster*/) { return {}; }
-  /// Checks the servers when all faults have ended and all commands are applied everywhere. Called
-  /// again after a restart of all servers.
+  /// Checks the servers when all faults have ended and every member has applied all commands; see
+  /// Cluster::is_member. Called again after a restart of all servers.
   virtual std::string check_quiet(const Cluster& /*cluster*/) { return {}; }
 };
 
@@ -107,6 +107,7 @@ class Cluster {
   Instant now() const;
   std::size_t size() const;                   ///< all servers, in the configuration or not
   std::optional<std::size_t> leader() const;  ///< of the newest term, if it runs
+  bool is_member(std::size_t server) const;   ///< of the leader's configuration; false without one
   const Fsm* fsm(std::size_t server) const;   ///< from make_fsm; nullptr: the server is down
   template <class T>
   const T* fsm(std::size_t server) const {

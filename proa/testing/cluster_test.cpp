@@ -212,6 +212,62 @@ TEST(Cluster, FindsNothingInASnapshotThatIsWrittenInOnePiece) {
   EXPECT_EQ(found_by<LiveSnapshot<1>>(Preset::calm, 20), "");
 }
 
+/// Writes a short text as it is, and a copy of a long one in pieces.
+struct CopiesLongTexts : LiveSnapshot<1> {
+  struct Pieces : Copy {
+    using Copy::Copy;
+    Result<void> write_to(SnapshotSink& sink) override {
+      PROA_TRY(sink.write(view_of(text).first(16)));
+      return sink.write(view_of(text).subspan(16));
+    }
+  };
+  Result<std::unique_ptr<Snapshot>> snapshot() override {
+    if (text.size() < 30) return LiveSnapshot::snapshot();
+    return std::make_unique<Pieces>(text);
+  }
+};
+
+TEST(Cluster, JudgesEachSnapshotByItsOwnPieces) {
+  EXPECT_EQ(found_by<CopiesLongTexts>(Preset::calm, 10), "");
+}
+
+struct KeepsMembers : Text {
+  void configuration_committed(LogIndex, const Configuration& configuration) override {
+    text.replace(0, 1, std::to_string(configuration.servers.size()));
+  }
+};
+
+TEST(Cluster, FindsNothingInAStateThatDependsOnTheConfigurations) {
+  EXPECT_EQ(found_by<KeepsMembers>(Preset::everything, 10), "");
+}
+
+struct NeedsTheIndex : Text {
+  Result<void> restore(ByteSource&) override { return fail(Errc::corrupt, "without an index"); }
+  Result<void> restore(ByteSource& source, LogIndex) override { return Text::restore(source); }
+};
+
+TEST(Cluster, RestoresWithAnIndexAsAServerDoes) {
+  EXPECT_EQ(found_by<NeedsTheIndex>(Preset::calm, 3), "");
+}
+
+struct TakesShortBatches : Text {
+  void apply(std::span<const Committed> batch, Responses& responses) override {
+    Text::apply(batch.first(std::min<std::size_t>(batch.size(), 32)), responses);
+  }
+};
+
+TEST(Cluster, FindsAMistakeInLargeBatches) {
+  EXPECT_TRUE(found_by<TakesShortBatches>(Preset::everything, 20).starts_with("replicas differ"));
+}
+
+struct NullSnapshots : Text {
+  Result<std::unique_ptr<Snapshot>> snapshot() override { return std::unique_ptr<Snapshot>{}; }
+};
+
+TEST(Cluster, FindsASnapshotThatIsANullPointer) {
+  EXPECT_TRUE(found_by<NullSnapshots>(Preset::calm, 5).ends_with("returned a null pointer"));
+}
+
 struct RefusesItsOwn : Text {
   Result<void> restore(ByteSource& source) override {
     PROA_TRY(Text::restore(source));
@@ -280,7 +336,7 @@ struct Described : Asks<WithoutSnapshots> {
 };
 
 TEST(Cluster, ComparesTheStatesThatTheWorkloadDescribes) {
-  const Exploration explored = explore<Described>({}, {.count = 3});
+  const Exploration explored = explore<Described>({}, {.first = 25, .count = 3});
   EXPECT_FALSE(explored.finding) << to_string(explored);
   EXPECT_GT(explored.facts.states_compared, 100U);
 }
@@ -299,6 +355,18 @@ TEST(Workload, IsAskedAboutEveryAnswer) {
   const Exploration explored = explore<Suspicious>({.preset = Preset::calm});
   ASSERT_TRUE(explored.finding);
   EXPECT_TRUE(explored.finding->what.starts_with("check_answer: add ")) << to_string(explored);
+}
+
+struct Throwing : Asks<Numbers> {
+  std::string check_answer(ByteView, const Applied& answer) override {
+    return std::any_cast<std::string>(answer.response);
+  }
+};
+
+TEST(Workload, WhoseCheckThrowsGetsAFinding) {
+  const Exploration explored = explore<Throwing>({.preset = Preset::calm});
+  ASSERT_TRUE(explored.finding);
+  EXPECT_TRUE(explored.finding->what.starts_with("check_answer: it threw")) << to_string(explored);
 }
 
 struct Watchful : Asks<Numbers> {
@@ -324,15 +392,18 @@ struct Final : Asks<Numbers> {
   std::string check_quiet(const Cluster& cluster) override {
     ++asked;
     for (std::size_t server = 0; server < cluster.size(); ++server) {
-      if (cluster.applied(server) != cluster.applied(0)) return "one lags behind";
+      const bool lags = cluster.applied(server) != cluster.applied(cluster.leader().value());
+      if (lags && cluster.is_member(server)) return "a member lags behind";
+      has_seen_a_spare = has_seen_a_spare || lags;
     }
-    return asked == 2 ? "asked twice" : "";
+    return asked == 2 && has_seen_a_spare ? "asked twice" : "";
   }
   int asked = 0;
+  bool has_seen_a_spare = false;
 };
 
 TEST(Workload, IsAskedWhenAllIsQuietBeforeAndAfterTheRestart) {
-  const Exploration explored = explore<Final>({.preset = Preset::flaky_network});
+  const Exploration explored = explore<Final>();
   ASSERT_TRUE(explored.finding);
   EXPECT_EQ(explored.finding->what, "check_quiet, after a restart: asked twice");
 }

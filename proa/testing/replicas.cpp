@@ -40,6 +40,12 @@ std::optional<std::string> Replicas::state_of(Fsm& fsm) {
   return state;
 }
 
+LogIndex Replicas::last_change_up_to(LogIndex last) const {
+  const auto later = configurations_.upper_bound(last);
+  const LogIndex configuration = later == configurations_.begin() ? LogIndex{} : *std::prev(later);
+  return std::max(configuration, commands_.last_command_up_to(last));
+}
+
 void Replicas::compare(std::size_t server, LogIndex after, Fsm& fsm, const std::string& how) {
   if (nothing_to_compare_) return;
   std::optional<std::string> state = state_of(fsm);
@@ -58,8 +64,9 @@ void Replicas::check(LogIndex after, const std::string& state, const std::string
   ++compared_;
   const Known& known = known_.at(after);
   if (known.hash == hash_of(state)) return;
-  std::string text = "replicas differ: after the command at " + to_string(after) + "\n  " + who +
-                     ", has another state than\n  " + known.who + "; ";
+  const std::string entry = configurations_.contains(after) ? "configuration" : "command";
+  std::string text = "replicas differ: after the " + entry + " at " + to_string(after) + "\n  " +
+                     who + ", has another state than\n  " + known.who + "; ";
   text += known.state.empty() ? "the states are too large to show" : difference(state, known.state);
   if (agreed < after) {
     text += "\n  commands since the state of the first one was last equal:" +
@@ -71,7 +78,7 @@ void Replicas::check(LogIndex after, const std::string& state, const std::string
 void Replicas::compare_snapshot(std::size_t server, LogIndex after, ByteView snapshot) {
   if (nothing_to_compare_) return;
   const std::shared_ptr<Fsm> fresh = workload_.make_fsm();
-  const auto restored = restore_from(*fresh, snapshot);
+  const auto restored = restore_from(*fresh, snapshot, after);
   if (!restored) {
     return violated_("snapshots: one of " + name_of(server) + ", with " +
                      std::to_string(snapshot.size()) +

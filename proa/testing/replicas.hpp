@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,8 +13,8 @@
 
 namespace proa::testing {
 
-/// Compares the state machines of all servers after the same commands: at checkpoints, when a
-/// snapshot is taken and when one is restored. Threads: one.
+/// Compares the state machines of all servers after the same commands and configurations: at
+/// checkpoints, when a snapshot is taken and when one is restored. Threads: one.
 class Replicas {
  public:
   struct Options {
@@ -30,6 +31,11 @@ class Replicas {
   /// Restores a snapshot into a new state machine, and compares that one.
   void compare_snapshot(std::size_t server, LogIndex after, ByteView snapshot);
 
+  /// A state may also depend on the configurations.
+  void note_configuration(LogIndex index) { configurations_.insert(index); }
+  /// The last command or configuration in a snapshot that ends at `last`.
+  LogIndex last_change_up_to(LogIndex last) const;
+
   /// A state machine called SnapshotSink::write more than once for a snapshot.
   void note_snapshot_in_pieces() { has_snapshots_in_pieces_ = true; }
   bool has_snapshots_in_pieces() const { return has_snapshots_in_pieces_; }
@@ -39,7 +45,7 @@ class Replicas {
   bool nothing_to_compare() const { return nothing_to_compare_; }
 
  private:
-  /// The first known state after a command.
+  /// The first known state after an entry.
   struct Known {
     std::uint64_t hash = 0;
     std::string state = {};  ///< empty: removed to save memory
@@ -55,6 +61,7 @@ class Replicas {
   std::uint64_t every_;
   std::function<void(std::string)> violated_;
   std::map<LogIndex, Known> known_;
+  std::set<LogIndex> configurations_;
   std::vector<LogIndex> agreed_;  ///< by server: the last index with an equal state
   std::size_t bytes_kept_ = 0;
   LogIndex forgotten_up_to_ = {};

@@ -1,5 +1,6 @@
 #include "proa/testing/watched_fsm.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "proa/testing/check/memory_snapshot.hpp"
@@ -61,6 +62,13 @@ class WatchedSource final : public ByteSource {
   bool has_failed_ = false;
 };
 
+bool is_written_in_pieces(Fsm& fsm) {
+  const auto snapshot = fsm.snapshot();
+  MemorySink sink;
+  TeeSink tee{sink};
+  return snapshot && *snapshot != nullptr && (*snapshot)->write_to(tee) && tee.writes() > 1;
+}
+
 }  // namespace
 
 SharedBytes extensions_of(AttemptId attempt) {
@@ -71,8 +79,12 @@ SharedBytes extensions_of(AttemptId attempt) {
 class WatchedFsm::WatchedSnapshot final : public Fsm::Snapshot {
  public:
   WatchedSnapshot(std::unique_ptr<Snapshot> inner, Replicas& replicas, std::size_t server,
-                  LogIndex after)
-      : inner_(std::move(inner)), replicas_(replicas), server_(server), after_(after) {}
+                  LogIndex after, bool has_pieces)
+      : inner_(std::move(inner)),
+        replicas_(replicas),
+        server_(server),
+        after_(after),
+        has_pieces_(has_pieces) {}
 
   Result<void> write_to(SnapshotSink& sink) override {
     TeeSink tee{sink};
@@ -83,13 +95,14 @@ class WatchedFsm::WatchedSnapshot final : public Fsm::Snapshot {
   }
   /// On a real server, commands are applied between the pieces. Here write_to runs at one moment,
   /// so they are applied before it.
-  bool is_copy() const override { return inner_->is_copy() || replicas_.has_snapshots_in_pieces(); }
+  bool is_copy() const override { return inner_->is_copy() || has_pieces_; }
 
  private:
   std::unique_ptr<Snapshot> inner_;
   Replicas& replicas_;
   std::size_t server_;
   LogIndex after_;
+  bool has_pieces_;
 };
 
 std::string WatchedFsm::history() const {
@@ -101,11 +114,11 @@ void WatchedFsm::apply(std::span<const Committed> batch, Responses& responses) {
   std::size_t begun = 0;
   for (std::size_t position = 0; position < batch.size(); ++position) {
     const LogIndex index = batch[position].index;
-    const bool ends_here = watch_.replicas.is_checkpoint(index);
-    if (!ends_here && position + 1 < batch.size()) continue;
+    const bool is_checkpoint = watch_.replicas.is_checkpoint(index);
+    if (position + 1 < batch.size() && (!is_checkpoint || watch_.keeps_batches)) continue;
     apply_some(batch.subspan(begun, position + 1 - begun), responses, begun);
     begun = position + 1;
-    if (ends_here) compare(history());
+    if (is_checkpoint) compare(history());
   }
 }
 
@@ -118,13 +131,26 @@ void WatchedFsm::apply_some(std::span<const Committed> batch, Responses& respons
   }
   ShiftedResponses shifted{responses, offset};
   inner_->apply(bare, shifted);
-  last_ = batch.back().index;
+  changed_ = last_ = batch.back().index;
+}
+
+void WatchedFsm::configuration_committed(LogIndex index, const Configuration& configuration) {
+  inner_->configuration_committed(index, configuration);
+  watch_.replicas.note_configuration(index);
+  changed_ = std::max(changed_, index);
 }
 
 Result<std::unique_ptr<Fsm::Snapshot>> WatchedFsm::snapshot() {
   compare(history());
+  const bool has_pieces =
+      watch_.replicas.has_snapshots_in_pieces() && is_written_in_pieces(*inner_);
   PROA_TRY(std::unique_ptr<Snapshot> inner, inner_->snapshot());
-  return std::make_unique<WatchedSnapshot>(std::move(inner), watch_.replicas, watch_.server, last_);
+  if (inner == nullptr) {
+    watch_.violated("snapshots: Fsm::snapshot returned a null pointer");
+    return inner;
+  }
+  return std::make_unique<WatchedSnapshot>(std::move(inner), watch_.replicas, watch_.server,
+                                           changed_, has_pieces);
 }
 
 Result<void> WatchedFsm::restore(ByteSource& source, LogIndex last) {
@@ -140,6 +166,7 @@ Result<void> WatchedFsm::restore(ByteSource& source, LogIndex last) {
   ++restores_;
   last_ = watch_.commands.last_command_up_to(last);
   restored_ = last_;
+  changed_ = watch_.replicas.last_change_up_to(last);
   compare("restored a snapshot");
   return {};
 }

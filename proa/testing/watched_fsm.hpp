@@ -21,6 +21,7 @@ class WatchedFsm final : public Fsm {
     Replicas& replicas;
     std::function<LogIndex()> opened;  ///< last index of the snapshot that was opened last
     std::function<void(std::string)> violated;
+    bool keeps_batches = false;  ///< a batch is not cut at the checkpoints
   };
   WatchedFsm(std::shared_ptr<Fsm> inner, Watch watch)
       : inner_(std::move(inner)), watch_(std::move(watch)), last_(inner_->durable_index()) {}
@@ -30,16 +31,14 @@ class WatchedFsm final : public Fsm {
   Result<void> restore(ByteSource& source) override { return restore(source, watch_.opened()); }
   /// After a failed restore the state from before is put back, with its own index.
   Result<void> restore(ByteSource& source, LogIndex last) override;
-  void configuration_committed(LogIndex index, const Configuration& configuration) override {
-    inner_->configuration_committed(index, configuration);
-  }
+  void configuration_committed(LogIndex index, const Configuration& configuration) override;
   LogIndex durable_index() const override { return inner_->durable_index(); }
 
   const Fsm& inner() const { return *inner_; }
   LogIndex last_command() const { return last_; }
   std::uint64_t restores() const { return restores_; }
   void compare(const std::string& how) {
-    watch_.replicas.compare(watch_.server, last_, *inner_, how);
+    watch_.replicas.compare(watch_.server, changed_, *inner_, how);
   }
 
  private:
@@ -50,8 +49,9 @@ class WatchedFsm final : public Fsm {
 
   std::shared_ptr<Fsm> inner_;
   Watch watch_;
-  LogIndex last_;           ///< the last command applied
-  LogIndex restored_ = {};  ///< last index of the restored snapshot
+  LogIndex last_;             ///< the last command applied
+  LogIndex changed_ = last_;  ///< the last command or configuration
+  LogIndex restored_ = {};    ///< last index of the restored snapshot
   std::uint64_t restores_ = 0;
 };
 

@@ -25,15 +25,15 @@ class MemorySource final : public ByteSource {
 
 std::optional<std::string> snapshot_of(Fsm& fsm) {
   const auto snapshot = fsm.snapshot();
-  if (!snapshot) return std::nullopt;
+  if (!snapshot || *snapshot == nullptr) return std::nullopt;
   MemorySink sink;
   if (!(*snapshot)->write_to(sink)) return std::nullopt;
   return sink.text();
 }
 
-Result<void> restore_from(Fsm& fsm, ByteView snapshot) {
+Result<void> restore_from(Fsm& fsm, ByteView snapshot, LogIndex last) {
   MemorySource source{snapshot};
-  return fsm.restore(source);
+  return fsm.restore(source, last);
 }
 
 }  // namespace proa::testing

@@ -26,6 +26,6 @@ class MemorySink final : public SnapshotSink {
 
 /// Empty if the state machine cannot take a snapshot.
 std::optional<std::string> snapshot_of(Fsm& fsm);
-Result<void> restore_from(Fsm& fsm, ByteView snapshot);
+Result<void> restore_from(Fsm& fsm, ByteView snapshot, LogIndex last = {});
 
 }  // namespace proa::testing
