@@ -34,6 +34,13 @@ Error missing_entry_error(const Call& call, LogIndex index, Duration wait) {
           .detail = "the change is committed, but " + why};
 }
 
+Error other_data_error(Term ours, Term leaders) {
+  return refusal(Errc::protocol_error,
+                 "this server has other data than the leader, after an interrupted restore or a "
+                 "recovery: they end in term " +
+                     to_string(ours) + ", not in " + to_string(leaders) + "; replace this server");
+}
+
 }  // namespace
 
 CallForwarder::CallForwarder(std::shared_ptr<Runtime> runtime, Duration leader_wait,
@@ -53,7 +60,7 @@ bool CallForwarder::take(Call& call) {
   return true;
 }
 
-void CallForwarder::send(const std::optional<Server>& leader) {
+void CallForwarder::send(const std::optional<Server>& leader, Term term) {
   if (leader != leader_) pause_until_ = {};
   leader_ = leader;
   follow_commit_index();
@@ -73,7 +80,7 @@ void CallForwarder::send(const std::optional<Server>& leader) {
     if (read_indexes_ >= kReadIndexesMax) {
       waiting_ = std::move(reads);
     } else if (!reads.empty()) {
-      ask_read_index(std::move(reads));
+      ask_read_index(std::move(reads), term);
     }
   }
   if (waiting_.empty()) return;
@@ -107,8 +114,10 @@ std::uint64_t CallForwarder::keep(Requests requests) {
   return last_id_;
 }
 
-void CallForwarder::ask_read_index(Requests reads) {
+void CallForwarder::ask_read_index(Requests reads, Term term) {
   const Duration limit = reads.front().deadline - runtime_->now();
+  for (Request& read : reads)
+    read.leader_term = term;
   ++read_indexes_;
   around_.leader.read_index(
       around_.core.commit_index(), limit,
@@ -153,7 +162,8 @@ void CallForwarder::on_answer(std::uint64_t id, Result<LogIndex> index) {
     refuse(std::move(request.call), forwarding_error(index.error(), leader_, leader_wait_));
 }
 
-/// Committed entries will be applied. Others need a leader that sends them.
+/// Committed entries will be applied. Others need a leader that sends them. A read index is an
+/// entry of its leader's term; a server that has an earlier term there has another history.
 void CallForwarder::follow_commit_index() {
   const bool has_leader = leader_ || around_.core.leads();
   while (!answered_.empty()) {
@@ -164,12 +174,15 @@ void CallForwarder::follow_commit_index() {
     if (!is_committed && runtime_->now() < deadline) return timer_.arm(deadline);
     Requests requests = std::move(answered_.extract(answered_.begin()).mapped());
     open_calls_ -= requests.size();
+    const auto committed_term = around_.core.term_at(around_.core.commit_index());
     for (Request& request : requests) {
-      if (is_committed) {
-        complete(std::move(request.call), index);
-      } else {
+      if (!is_committed) {
         Error why = missing_entry_error(request.call, index, leader_wait_);
         refuse(std::move(request.call), std::move(why));
+      } else if (committed_term && *committed_term < request.leader_term) {
+        refuse(std::move(request.call), other_data_error(*committed_term, request.leader_term));
+      } else {
+        complete(std::move(request.call), index);
       }
     }
   }

@@ -35,8 +35,8 @@ class CallForwarder {
   /// Takes the call if the leader must answer it and this server does not lead. Otherwise returns
   /// false and does not move from it.
   bool take(Call& call);
-  /// Called at the end of a turn's input. `leader`: another server.
-  void send(const std::optional<Server>& leader);
+  /// Called at the end of a turn's input. `leader`: another server, which leads `term`.
+  void send(const std::optional<Server>& leader, Term term);
   /// Fails the callers that wait for entries which are not known here as committed.
   void fail_answered(Error why);
   void stop();
@@ -47,12 +47,13 @@ class CallForwarder {
   struct Request {
     Call call;
     Instant deadline = {};
+    Term leader_term = {};  ///< of the leader that was asked for a read index
   };
   using Requests = std::vector<Request>;
 
   void take_back();
   void fail_overdue(Instant now, const std::optional<Server>& leader);
-  void ask_read_index(Requests reads);
+  void ask_read_index(Requests reads, Term term);
   void send_change(Request change);
   std::uint64_t keep(Requests requests);
   void on_answer(std::uint64_t id, Result<LogIndex> index);

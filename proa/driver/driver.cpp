@@ -277,7 +277,7 @@ void Driver::carry_out(core::Effects& effects) {
   proposer_.end_turn();
   if (forwarders_) {
     forwarders_->commands.send();
-    forwarders_->calls.send(forwarders_->commands.leader());
+    forwarders_->calls.send(forwarders_->commands.leader(), view_.term);
   }
   queries_.start_next(applier_.applied());
   for (const core::Incident& incident : effects.incidents)

@@ -78,6 +78,38 @@ TEST_P(Forwarding, EveryServerAppliesCommandsAndGivesItsOwnResponse) {
   EXPECT_TRUE(barrier) << to_string(barrier.error());
 }
 
+// The snapshot has the index of the next leader's first entry, or a later one.
+TEST_P(Forwarding, AServerWithTheStateOfALostRestoreAnswersNoRead) {
+  found_forwarding({.adjust = [](testing::SimClusterOptions& options) {
+    options.make_fsm = [](std::size_t) { return std::make_shared<TextFsm>(); };
+  }});
+  const std::size_t first = wait_for_leader();
+  ASSERT_TRUE(apply(first, 1));
+  ASSERT_TRUE(await(raft(first).snapshot()));
+  OpenSnapshot backup = await(raft(first).open_snapshot()).value();
+  backup.meta.last.index = backup.meta.last.index + GetParam() % 2 * 100;
+  run_for(1s);
+  cluster->on_restore([&](std::size_t, LogIndex) {
+    cut_off(first);
+    return true;
+  });
+  cluster->invariants().restore_asked(first);
+  watch(raft(first).restore(backup.meta, std::move(backup.state)));
+  const auto go_on = [&] {  // the cluster's own steps end when a restore is lost
+    const Instant until = cluster->scheduler().now() + 20s;
+    while (cluster->scheduler().now() < until && cluster->scheduler().run_next()) {
+    }
+  };
+  go_on();
+  cluster->heal_links();
+  go_on();
+  ASSERT_TRUE(cluster->invariants().has_lost_a_restore());
+  const auto read = watch(raft(first).read(ReadLevel::linearizable, [] { return 1; }));
+  go_on();
+  ASSERT_TRUE(*read && !**read);
+  EXPECT_THAT((*read)->error().detail, HasSubstr("has other data than the leader"));
+}
+
 // Otherwise a follower learns only with the next AppendEntries that an entry is committed.
 TEST_P(Forwarding, TakesNoLongerThanTheMessages) {
   found_forwarding(

@@ -58,6 +58,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
     std::vector<Read> batch = {};
     Instant deadline = {};
     std::optional<WallTime> time = {};  ///< of the leader, once the reads wait for an ExpireCommand
+    std::optional<Term> term = {};      ///< of the leader, if the log has no entry of it yet
   };
   explicit RaftReplica(RaftReplicaParts parts) : parts_(std::move(parts)) {}
   void start();

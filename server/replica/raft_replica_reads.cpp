@@ -20,12 +20,10 @@ constexpr std::size_t kCopiedRepliesBytesMax = std::size_t{1} << 20;
 /// For Write::client of ExpireCommands: each has a number of its own, so none waits for others.
 constexpr std::uint64_t kFirstExpiryClient = std::uint64_t{1} << 63;
 
-/// A follower has applied more than the cluster has committed.
-Failure other_data_error(LogIndex committed, LogIndex applied) {
-  return refused(Errc::protocol_error,
-                 "this server has other data than the leader, after an interrupted restore or a "
-                 "recovery: it has applied index " +
-                     to_string(applied) + " of " + to_string(committed) + "; replace this server");
+Error other_data_error(const std::string& sign) {
+  const std::string cause =
+      "this server has other data than the leader, after an interrupted restore or a recovery: ";
+  return refusal(Errc::protocol_error, cause + sign + "; replace this server");
 }
 
 }  // namespace
@@ -64,6 +62,11 @@ void RaftReplica::read_once_applied(LogIndex index, WallTime now, PendingReads r
         const auto self = weak.lock();
         if (self == nullptr) return fail_all(reads.batch, stopped_error());
         if (!applied) return fail_all(reads.batch, applied.error());
+        // A read index is an entry of its leader's term.
+        if (reads.term && self->raft().status().last_log.term < *reads.term) {
+          Error why = other_data_error("it has no entry of term " + to_string(*reads.term));
+          return self->retry_read(std::move(reads), std::move(why));
+        }
         self->answer_from_store(std::move(reads), now);
       });
 }
@@ -150,7 +153,10 @@ void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond
     if (!index) return respond(fail(std::move(index).error()));
     const auto self = weak.lock();
     if (self == nullptr) return respond(fail(stopped_error()));
-    if (*index < read.applied) return respond(other_data_error(*index, read.applied));
+    if (*index < read.applied) {
+      return respond(fail(other_data_error("it has applied index " + to_string(read.applied) +
+                                           " of " + to_string(*index))));
+    }
     respond(self->answer_forwarded(*index, read));
   });
 }
@@ -177,8 +183,10 @@ SharedBytes RaftReplica::answer_forwarded(LogIndex index, const ForwardedRead& r
 
 void RaftReplica::read_through_leader(PendingReads reads) {
   forwarded_reads_ += reads.batch.size();
-  const LogIndex applied = raft().status().applied_index;
-  const SharedBytes request = encode_forwarded_read(applied, reads.batch);
+  const Status status = raft().status();
+  const bool lacks_term = status.leader && status.last_log.term < status.term;
+  reads.term = lacks_term ? std::optional{status.term} : std::nullopt;
+  const SharedBytes request = encode_forwarded_read(status.applied_index, reads.batch);
   leader_->call(kCallRead, request, kLeaderLimit,
                 [weak = weak_from_this(),
                  reads = std::move(reads)](const Result<SharedBytes>& bytes) mutable {

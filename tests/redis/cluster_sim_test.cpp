@@ -100,6 +100,41 @@ TEST_F(RedisCluster, AcknowledgedWritesSurviveACrashOfTheLeader) {
   EXPECT_EQ(ask(gone, {"GET", "k"}), bulk("w"));
 }
 
+// The snapshot has the index of the next leader's first entry.
+TEST_F(RedisCluster, AServerWithTheStateOfALostRestoreAnswersNoRead) {
+  const std::size_t first = leader();
+  Raft& raft = *cluster.raft(first);
+  OpenSnapshot backup;
+  EXPECT_EQ(ask(first, {"SET", "k", "old"}), kOk);
+  raft.snapshot().then([&](const Result<SnapshotMeta>&) {
+    raft.open_snapshot().then([&](Result<OpenSnapshot> got) { backup = std::move(got).value(); });
+  });
+  ASSERT_TRUE(cluster.run_for(1s));
+  EXPECT_EQ(ask(first, {"SET", "k", "new"}), kOk);
+  ASSERT_TRUE(cluster.run_for(1s));
+  cluster.on_restore([&](std::size_t, LogIndex) {
+    for (const std::size_t other : {follower(), other_follower()})
+      cluster.cut(first, other, testing::CutMode::drop);
+    return true;
+  });
+  cluster.invariants().restore_asked(first);
+  raft.restore(backup.meta, std::move(backup.state)).then([](const Result<void>&) {});
+  const auto go_on = [&] {  // the cluster's own steps end when a restore is lost
+    const Instant until = cluster.scheduler().now() + 20s;
+    while (cluster.scheduler().now() < until && cluster.scheduler().run_next()) {
+    }
+  };
+  go_on();
+  cluster.heal_links();
+  go_on();
+  ASSERT_TRUE(cluster.invariants().has_lost_a_restore());
+  std::string answer;
+  client.ask(cluster.client_address(first), {"GET", "k"}, 20s,
+             [&](const std::optional<ClientReply>& reply) { answer = reply.value().text; });
+  go_on();
+  EXPECT_THAT(answer, ::testing::HasSubstr("has other data than the leader"));
+}
+
 /// Only the first server begins elections, so the others never forget it as their leader.
 class OnlyLeader : public ::testing::Test {
  public:
