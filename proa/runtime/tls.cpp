@@ -1,5 +1,6 @@
 #include "proa/runtime/tls.hpp"
 
+#include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <utility>
 
@@ -175,6 +176,13 @@ void TlsStreamLayer::finish(std::uint64_t number, const std::string& remote,
 Result<std::unique_ptr<StreamLayer>> tls_stream_layer(std::shared_ptr<AsioRuntime> runtime,
                                                       std::shared_ptr<StreamLayer> plain,
                                                       TlsOptions options) {
+  try {
+    // The first timer of an io_context opens files. The first handshake might find none left.
+    const boost::asio::steady_timer first{runtime->context().io};
+  } catch (const boost::system::system_error& error) {
+    return fail(Errc::io_error, std::string("cannot prepare TLS: ") + error.what() +
+                                    "; raise the limit of open files (ulimit -n)");
+  }
   PROA_TRY(auto files, detail::TlsFilesWatch::begin(runtime, options));
   auto parts = std::make_shared<TlsParts>(TlsParts{
       .runtime = std::move(runtime), .files = std::move(files), .options = std::move(options)});

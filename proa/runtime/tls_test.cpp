@@ -8,6 +8,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl.hpp>
 #include <condition_variable>
+#include <filesystem>
 #include <future>
 #include <mutex>
 #include <string>
@@ -106,6 +107,17 @@ class Tls : public StreamPair {
   const TlsOptions tls_files_of_n1_ = good("n1");
   std::promise<void> accepted_;
 };
+
+// A server may have just one file left when its first peer connects.
+TEST_F(Tls, OpensOnlyTheSocketsForItsFirstConnection) {
+  const auto open_files = [] {
+    return std::distance(std::filesystem::directory_iterator{"/proc/self/fd"}, {});
+  };
+  layer_ = layer_with(tls_files_of_n1_);
+  const auto before = open_files();
+  connect();
+  EXPECT_EQ(open_files(), before + 2);
+}
 
 // ---- Certificates of the accepting side ----
 
