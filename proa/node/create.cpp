@@ -167,11 +167,11 @@ Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<drive
         inner->publisher);
     if (calls != nullptr) inner->serve(calls);
     started = inner->driver->start();
+    if (!started) inner->close();  // ~Raft cannot run on the loop, where the caller may be
   };
   inner->runtime->run_on_loop(start);
-  std::unique_ptr<Raft> raft{new Raft{std::move(inner)}};
   if (!started) return fail(std::move(started).error());
-  return raft;
+  return std::unique_ptr<Raft>{new Raft{std::move(inner)}};
 }
 
 }  // namespace proa

@@ -54,6 +54,12 @@ void Raft::Inner::submit(Proposal&& proposal) const {
   }
 }
 
+void Raft::Inner::close() {
+  if (leader_text != nullptr) leader_text->stop();
+  driver->close();
+  driver = nullptr;
+}
+
 Result<std::unique_ptr<Raft>> Raft::create(Config config, std::shared_ptr<Fsm> fsm,
                                            std::shared_ptr<LogStore> logs,
                                            std::shared_ptr<StableStore> stable,
@@ -72,11 +78,7 @@ Raft::Raft(std::unique_ptr<Inner> inner) : inner_(std::move(inner)) {}
 
 Raft::~Raft() {
   PROA_ASSERT(!inner_->runtime->on_loop());
-  Fn<void()> close = [this] {
-    if (inner_->leader_text != nullptr) inner_->leader_text->stop();
-    inner_->driver->close();
-    inner_->driver.reset();
-  };
+  Fn<void()> close = [this] { inner_->close(); };
   inner_->runtime->ended() ? close() : inner_->runtime->run_on_loop(close);
 }
 

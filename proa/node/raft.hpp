@@ -57,6 +57,7 @@ class Raft {
                                               std::shared_ptr<SnapshotStore> snapshots,
                                               std::shared_ptr<Transport> transport);
   /// Leaves the cluster at once and completes every open future. Must not run on the node's loop.
+  /// The loop waits for running calls of stores and state machine; after shutdown() there are none.
   ~Raft();
   Raft(const Raft&) = delete;
   Raft& operator=(const Raft&) = delete;

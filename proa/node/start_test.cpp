@@ -61,6 +61,22 @@ TEST_F(Starting, AppliesNoMoreEntriesAtOnceThanLater) {
   EXPECT_EQ(nodes["a"].fsm->largest_batch, 2U);
 }
 
+TEST_F(Starting, OnTheLoopReturnsTheErrorOfTheTransport) {
+  found("a");
+  const Node second{.config = nodes["a"].config};
+  const auto runtime = new_runtime();
+  const auto taken =
+      std::make_shared<DirectTransport>(network, runtime, DirectTransportOptions{.address = {"a"}});
+  std::optional<Errc> error;
+  Fn<void()> create = [&] {
+    const auto raft = Raft::create(second.config, std::make_shared<TextFsm>(), second.logs,
+                                   second.stable, second.snapshots, taken);
+    if (!raft) error = raft.error().code;
+  };
+  runtime->run_on_loop(create);
+  EXPECT_EQ(error, Errc::invalid_config);
+}
+
 TEST_F(Starting, AFollowerAgainBeginsNoElection) {
   found("abc");
   const std::string leader = wait_for_leader();

@@ -66,5 +66,37 @@ TEST_F(Stopping, ByTheDestructorAnswersNoReadWhoseQueryIsStillToRun) {
   }
 }
 
+/// Its snapshots refer to it until they are destroyed.
+struct LendingFsm final : Fsm {
+  struct Loan final : Snapshot {
+    explicit Loan(std::shared_ptr<int> of) : loans(std::move(of)) {}
+    Result<void> write_to(SnapshotSink& sink) override { return sink.write(view_of("state")); }
+    std::shared_ptr<int> loans;
+  };
+  ~LendingFsm() override { EXPECT_EQ(loans.use_count(), 1) << "a snapshot outlives it"; }
+  void apply(std::span<const Committed>, Responses&) override {}
+  Result<std::unique_ptr<Snapshot>> snapshot() override { return std::make_unique<Loan>(loans); }
+  Result<void> restore(ByteSource&) override { return {}; }
+  std::shared_ptr<int> loans = std::make_shared<int>();
+};
+
+TEST_F(Stopping, ByTheDestructorEndsTheSnapshotsBeforeTheirStateMachine) {
+  found("a");
+  Node& node = nodes["a"];
+  for (int events = 0; events < 20; ++events) {
+    stop("a");
+    run_for(1s);
+    const auto transport = std::make_shared<DirectTransport>(
+        network, new_runtime(), DirectTransportOptions{.address = {"a"}});
+    node.raft = Raft::create(node.config, std::make_shared<LendingFsm>(), node.logs, node.stable,
+                             node.snapshots, transport)
+                    .value();
+    write("x");
+    node.raft->snapshot().then([](const Result<SnapshotMeta>&) {});
+    for (int event = 0; event < events; ++event)
+      scheduler.run_next();
+  }
+}
+
 }  // namespace
 }  // namespace proa

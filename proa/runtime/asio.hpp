@@ -26,7 +26,7 @@ Result<std::shared_ptr<AsioRuntime>> make_runtime(boost::asio::io_context& io,
 
 /// Waits for a future with any completion token of Asio. For example, `co_await
 /// async_get(std::move(future), boost::asio::use_awaitable)` returns a Result<T>. The handler runs
-/// on its own executor.
+/// on its own executor, whose context must outlive the node.
 template <class T, class CompletionToken>
 auto async_get(Future<T> future, CompletionToken&& token) {
   return boost::asio::async_initiate<CompletionToken, void(Result<T>)>(

@@ -16,6 +16,7 @@
 #include <functional>
 #include <future>
 #include <optional>
+#include <stdexcept>
 #include <thread>
 
 #include "proa/port/future.hpp"
@@ -370,6 +371,19 @@ TEST(AsyncGet, IsAwaitedByACoroutineThatSeesValuesAndErrors) {
   EXPECT_EQ(sum.get_future().get(), 107);
 }
 
+// ~Raft relies on it: its caller destroys what the callbacks of futures use.
+TEST_P(AsioLoop, RunOnLoopReturnsAfterTheCallbacksOfItsTurn) {
+  for (int round = 0; round < 200; ++round) {
+    std::atomic<int> ran = 0;
+    Fn<void()> task = [&] {
+      for (int callback = 0; callback < 1000; ++callback)
+        runtime_->at_turn_end([&] { ++ran; });
+    };
+    runtime_->run_on_loop(task);
+    ASSERT_EQ(ran, 1000);
+  }
+}
+
 /// The child process begins anew, because this one has threads.
 struct EmbeddedLoop : testing::Test {
   EmbeddedLoop() { GTEST_FLAG_SET(death_test_style, "threadsafe"); }
@@ -440,6 +454,16 @@ TEST_F(EmbeddedLoop, ThatHasEndedEndsTheProcessAndSaysWhy) {
         runtime->run_on_loop(task);
       },
       "no thread runs the io_context any more");
+}
+
+TEST_F(EmbeddedLoop, EndsTheProcessIfACallbackThrows) {
+  const auto run = [] {
+    boost::asio::io_context io;
+    const auto runtime = make_runtime(io).value();
+    runtime->loop().post([] { throw std::runtime_error{"half a turn"}; });
+    io.run_for(10s);
+  };
+  EXPECT_DEATH(run(), "half a turn");
 }
 
 }  // namespace

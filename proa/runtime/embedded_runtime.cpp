@@ -90,7 +90,8 @@ class EmbeddedRuntime final : public LoopRuntime {
   }
   void post_turn() { post_to_io(&EmbeddedRuntime::turn); }
 
-  void turn() {
+  /// An exception ends the process: half a turn cannot be continued.
+  void turn() noexcept {
     scheduled_ = false;
     turn_.posts().awake();
     turns_->begin();

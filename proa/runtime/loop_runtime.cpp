@@ -60,6 +60,7 @@ std::unique_ptr<LaneExecutor> LoopRuntime::make_lane(Lane lane) {
   return lanes_->make_lane(lane, watchdog_->watch(name_of(lane)));
 }
 
+/// Returns at the end of the turn, after the callbacks of futures that were ready before.
 void LoopRuntime::run_on_loop(Fn<void()>& task) {
   if (on_loop()) return task();
   PROA_ASSERT(!LanePool::on_lane_thread());
@@ -68,9 +69,11 @@ void LoopRuntime::run_on_loop(Fn<void()>& task) {
   bool done = false;
   post([&] {
     task();
-    const std::lock_guard lock(mutex);  // held while notifying: the waiter destroys `ended`
-    done = true;
-    ended.notify_one();
+    at_turn_end([&] {
+      const std::lock_guard lock(mutex);  // held while notifying: the waiter destroys `ended`
+      done = true;
+      ended.notify_one();
+    });
   });
   std::unique_lock lock(mutex);
   while (!ended.wait_for(lock, loop_checked_after_, [&] { return done; }))

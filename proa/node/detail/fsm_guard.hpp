@@ -29,7 +29,7 @@ class FsmGuard final : public Fsm {
              }));
     if (inner == nullptr)
       return fail(Errc::invalid_config, "Fsm::snapshot returned a null pointer");
-    return std::make_unique<View>(std::move(inner), logger_);
+    return std::make_unique<View>(inner_, std::move(inner), logger_);
   }
   Result<void> restore(ByteSource& source) override { return restore(source, {}); }
   Result<void> restore(ByteSource& source, LogIndex last) override {
@@ -56,12 +56,13 @@ class FsmGuard final : public Fsm {
   }
 
   struct View final : Snapshot {
-    View(std::unique_ptr<Snapshot> from, std::shared_ptr<Logger> to)
-        : inner(std::move(from)), logger(std::move(to)) {}
+    View(std::shared_ptr<Fsm> of, std::unique_ptr<Snapshot> from, std::shared_ptr<Logger> to)
+        : fsm(std::move(of)), inner(std::move(from)), logger(std::move(to)) {}
     Result<void> write_to(SnapshotSink& sink) override {
       return guard(*logger, "Snapshot::write_to", [&] { return inner->write_to(sink); });
     }
     bool is_copy() const override { return inner->is_copy(); }
+    std::shared_ptr<Fsm> fsm;  ///< the destructor of `inner` may use it
     std::unique_ptr<Snapshot> inner;
     std::shared_ptr<Logger> logger;
   };

@@ -43,6 +43,8 @@ struct Raft::Inner {
   /// Answers the calls of other servers that `config` asks for. On the loop, once there is a
   /// driver.
   void serve(const std::shared_ptr<CallPort>& calls);
+  /// Ends the driver. On the loop.
+  void close();
 };
 
 }  // namespace proa
