@@ -34,13 +34,6 @@ Error missing_entry_error(const Call& call, LogIndex index, Duration wait) {
           .detail = "the change is committed, but " + why};
 }
 
-Error other_data_error(Term ours, Term leaders) {
-  return refusal(Errc::protocol_error,
-                 "this server has other data than the leader, after an interrupted restore or a "
-                 "recovery: they end in term " +
-                     to_string(ours) + ", not in " + to_string(leaders) + "; replace this server");
-}
-
 }  // namespace
 
 CallForwarder::CallForwarder(std::shared_ptr<Runtime> runtime, Duration leader_wait,
@@ -180,7 +173,8 @@ void CallForwarder::follow_commit_index() {
         Error why = missing_entry_error(request.call, index, leader_wait_);
         refuse(std::move(request.call), std::move(why));
       } else if (committed_term && *committed_term < request.leader_term) {
-        refuse(std::move(request.call), other_data_error(*committed_term, request.leader_term));
+        refuse(std::move(request.call),
+               other_data_error("it has no entry of term " + to_string(request.leader_term)));
       } else {
         complete(std::move(request.call), index);
       }

@@ -40,6 +40,12 @@ Error hung_disk_error(const core::View& view) {
               "committed; ask the leader, and check the disk"};
 }
 
+Error other_data_error(const std::string& sign) {
+  const std::string cause =
+      "this server has other data than the leader, after an interrupted restore or a recovery: ";
+  return refusal(Errc::protocol_error, cause + sign + "; replace this server");
+}
+
 std::optional<Server> leader_of(const core::View& view) {
   if (!view.leader) return std::nullopt;
   const std::vector<Server>& servers = view.latest_configuration.configuration.servers;

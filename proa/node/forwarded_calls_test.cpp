@@ -87,6 +87,19 @@ TEST_P(LeaderOfForwardedCalls, RefusesMalformedRequestsAndThoseOfOtherServers) {
   EXPECT_EQ(status(leader).last_log.index, now.last_log.index);
 }
 
+// A recovery from a longer log leaves such a follower, also in the leader's term.
+TEST_P(LeaderOfForwardedCalls, GivesNoReadIndexToAFollowerThatHasCommittedMore) {
+  const std::size_t leader = wait_for_leader();
+  Tool tool{*cluster, leader, GetParam()};
+  const auto error_with = [&](LogIndex committed) {
+    const ServerId asks = server(follower(leader)).id;
+    return tool.error_of(kCallReadIndex, CallWriter{}.text(asks.value).u64(committed.value).take());
+  };
+  run_for(1s);
+  EXPECT_EQ(error_with(status(leader).commit_index), std::nullopt);
+  EXPECT_EQ(error_with(next(status(leader).commit_index)), Errc::protocol_error);
+}
+
 // The bytes of an old connection arrive again.
 TEST_P(LeaderOfForwardedCalls, TakesNoCommandThatItHasTakenOrRefusedBefore) {
   const std::size_t leader = wait_for_leader();
