@@ -1,6 +1,7 @@
 #include "cli/cluster_view.hpp"
 
 #include <algorithm>
+#include <functional>
 
 #include "server/admin/identity.hpp"
 
@@ -19,6 +20,21 @@ const server::ServerStatus& newest(const std::vector<const server::ServerStatus*
   return **std::ranges::max_element(known, {}, [](const server::ServerStatus* status) {
     return status->raft.latest_configuration.index;
   });
+}
+
+/// A member may have answered later than the leader, so the leader is asked again.
+void mark_diverged(ClusterView& view, AdminClient& client) {
+  if (!view.leader) return;
+  const auto diverges = [](const Status& leader, const MemberView& member) {
+    return member.takes_part() && diverges_from(leader, member.status->raft);
+  };
+  const Status& earlier =
+      std::ranges::find(view.members, *view.leader, &MemberView::server)->status->raft;
+  if (std::ranges::none_of(view.members, std::bind_front(diverges, earlier))) return;
+  const auto later = client.status_at(view.leader->address);
+  if (!later || later->raft.role != Role::leader || later->raft.term != view.term) return;
+  for (MemberView& member : view.members)
+    member.has_diverged = diverges(later->raft, member);
 }
 
 }  // namespace
@@ -48,6 +64,12 @@ Result<Server> ClusterView::find(std::string_view name) const {
                                 ? " is not a member of the cluster; see the members: "
                                 : " is the name of several members; give the whole id, see: ";
   return refused(Errc::invalid_config, "'" + std::string{name} + "'" + which + "proa member list");
+}
+
+bool diverges_from(const Status& leader, const Status& member) {
+  if (member.commit_index != leader.last_log.index)
+    return leader.last_log.index < member.commit_index;
+  return member.last_log.term < leader.last_log.term;
 }
 
 Result<ClusterView> look_at_cluster(AdminClient& client) {
@@ -84,6 +106,7 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
     if (leads) view.leader = server;
     view.members.push_back(std::move(member));
   }
+  mark_diverged(view, client);
   return view;
 }
 

@@ -14,11 +14,12 @@ struct MemberView {
   Server server = {};
   std::optional<server::ServerStatus> status = {};
   std::string unreachable = {};  ///< why there is no status
+  bool has_diverged = false;     ///< see diverges_from
 
   /// Whether this member answers, with its own data, and runs Raft.
   bool takes_part() const {
     return status && status->id == server.id && status->raft.role != Role::shutdown &&
-           status->phase == server::ServerStatus::Phase::running;
+           status->phase == server::ServerStatus::Phase::running && !has_diverged;
   }
 };
 
@@ -39,6 +40,10 @@ struct ClusterView {
   /// not_leader, the members are not known.
   Result<Server> find(std::string_view name) const;
 };
+
+/// The member has committed entries that the leader does not have. An interrupted restore or a
+/// recovery from unequal logs leaves such a member. `leader` must be the later status.
+bool diverges_from(const Status& leader, const Status& member);
 
 /// Errors: those of AdminClient::any_status.
 Result<ClusterView> look_at_cluster(AdminClient& client);

@@ -37,6 +37,20 @@ TEST(ClusterView, FindsAMemberByNameUnlessSeveralHaveIt) {
   EXPECT_FALSE(view.find(""));
 }
 
+TEST(ClusterView, AMemberDivergesIfItHasCommittedWhatTheLeaderLacks) {
+  const auto at = [](std::uint64_t term, std::uint64_t last, std::uint64_t commit) {
+    Status status;
+    status.last_log = {.term = {term}, .index = {last}};
+    status.commit_index = {commit};
+    return status;
+  };
+  const Status leader = at(3, 10, 10);
+  EXPECT_TRUE(diverges_from(leader, at(2, 10, 10)));
+  EXPECT_TRUE(diverges_from(leader, at(3, 50, 50)));
+  EXPECT_FALSE(diverges_from(leader, at(2, 50, 9))) << "its last entries will be replaced";
+  EXPECT_FALSE(diverges_from(leader, at(3, 10, 10)));
+}
+
 TEST(Output, AlignsColumnsAndGroupsDigits) {
   EXPECT_EQ(table({{"NAME", "LAG", "ADDRESS"}, {"n1", "12 882", "h:1"}}),
             "NAME  LAG     ADDRESS\nn1    12 882  h:1\n");

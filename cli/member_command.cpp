@@ -68,7 +68,8 @@ Exit refuse_if_unsafe(const ClusterView& view, const Server& gone, const std::st
   for (const MemberView& member : view.members) {
     if (member.server.suffrage != Suffrage::voter || member.server.id == gone.id) continue;
     ++voters;
-    const bool is_there = member.status && member.status->id == member.server.id;
+    const bool is_there =
+        member.status && member.status->id == member.server.id && !member.has_diverged;
     reached += is_there ? 1U : 0U;
     if (!is_there) missing += (missing.empty() ? "" : ", ") + name_of(member.server.id);
   }
@@ -147,6 +148,10 @@ Exit remove_member(const ClusterOptions& options, const std::string& name, bool 
     const auto server = view.find(name);
     const bool is_whole_id = name.find('#') != std::string::npos;  // an id is never used again
     if (!server && is_whole_id && !view.members.empty()) {
+      if (!view.leader) {
+        return report(Exit::no_leader, "no leader confirms that " + name + " is no member",
+                      "repeat the command when the cluster has a leader");
+      }
       return print_change(options, "already removed", {.id = {name}},
                           CallWriter{}.u64(view.configuration_index.value).take());
     }

@@ -45,6 +45,7 @@ std::string_view role_of(const MemberView& member) {
 
 std::string state_of(const MemberView& member) {
   if (!member.status) return "unreachable";
+  if (member.has_diverged) return "diverged";
   return member.status->id == member.server.id ? "healthy" : "replaced";
 }
 

@@ -209,8 +209,19 @@ class UnequalLogs(MembershipTest):
             with self.assertRaises(RedisError) as refusal:
                 cluster.client("n3")("GET", "k")
             if "has other data than the leader" in str(refusal.exception):
-                return
-        self.fail(refusal.exception)
+                break
+        else:
+            self.fail(refusal.exception)
+        self.assertRegex(cluster.change("status").stdout, r"(?s)DEGRADED +2/3 voters.*n3 +follower +diverged")
+
+
+class Removal(MembershipTest):
+    def test_only_a_leader_confirms_that_a_server_is_removed(self) -> None:
+        cluster = self.with_a_key()
+        self.assertIn("already removed", cluster.change("member", "remove", "n4#1").stdout)
+        cluster.close()
+        cluster.start("n1").wait_line("ready")
+        self.assertIn("no leader confirms", cluster.run("member", "remove", "n4#1").stderr)
 
 
 class ListOfOne(MembershipTest):
