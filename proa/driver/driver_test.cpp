@@ -98,6 +98,15 @@ TEST_F(DriverOfAServer, AcknowledgesOnlyWhatItHasWritten) {
   EXPECT_EQ(journal.take(), "save write2..3 accepted flush");
 }
 
+TEST_F(DriverOfAServer, EncodesTheEntriesOfAnotherProtocol) {
+  const EntryView sent = entries_at(2, {2, 2});
+  receive_append({.term = {1}, .index = {1}}, fields_of(sent));
+  settle();
+  const EntryView stored = logs->read({{2}, {3}}, SIZE_MAX).value();
+  EXPECT_EQ(stored, sent);
+  EXPECT_EQ(stored.encoded_bytes(), sent.encoded_bytes());
+}
+
 // The note lets the next start detect a lost log. It comes after the write, because after a crash
 // between the two the empty log must not look lost.
 TEST_F(DriverOfANewServer, NotesThatItHasALogOnceSomethingIsInIt) {
@@ -373,6 +382,16 @@ TEST_F(DriverWithoutCache, ReadsEntriesFromTheLogThatTheCacheHasEvicted) {
          AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
   settle();
   EXPECT_EQ(journal.take(), "read1..3 append1..3>c flush");
+}
+
+TEST_F(DriverWithoutCache, EncodesTheEntriesOfALogThatKeepsOnlyTheirFields) {
+  become_leader();
+  logs->keeps_fields_only = true;
+  answer("c", Channel::append,
+         AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
+  settle();
+  const Request& sent = transport->peers["c"]->append.back().request;
+  EXPECT_FALSE(std::get<AppendEntriesRequest>(sent).entries.front().head.empty());
 }
 
 TEST_F(DriverWithoutCache, StopsWhenItsLogCannotBeRead) {

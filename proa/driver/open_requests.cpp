@@ -47,6 +47,7 @@ void OpenRequests::step(core::RequestId id, M request) {
 }
 
 void OpenRequests::step(core::RequestId id, AppendEntriesRequest request) {
+  request.entries = wire::with_encoded_form(std::move(request.entries));
   Result<EntriesSummary> entries = wire::summarize(request.entries, request.prev_log.index);
   if (!entries) return answer(id, fail(std::move(entries).error()));
   received_entries_.push_back({.id = id, .entries = std::move(request.entries)});

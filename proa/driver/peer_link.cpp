@@ -7,6 +7,7 @@
 #include "proa/driver/header_check.hpp"
 #include "proa/driver/lane_task.hpp"
 #include "proa/driver/log.hpp"
+#include "proa/wire/entry_codec.hpp"
 
 namespace proa::driver {
 
@@ -172,7 +173,7 @@ void PeerLink::read(const core::SendEntries& entries) {
 void PeerLink::on_read(const core::SendEntries& entries, Result<EntryView> view) {
   if (peer_ == nullptr || reads_ != entries.generation) return;
   reads_.reset();
-  if (view) return send_burst(entries, *std::move(view));
+  if (view) return send_burst(entries, wire::with_encoded_form(*std::move(view)));
   if (view.error().code != Errc::log_not_found) {
     return around_.turn.stop_after(std::move(view).error());
   }

@@ -153,7 +153,8 @@ class ScriptedLog final : public LogStore {
     journal_.add("read" + to_string(range.first) + ".." + to_string(range.last));
     if (read_fails) return fail(Errc::io_error, "the disk cannot be read");
     if (range.first < readable_from) return fail(Errc::log_not_found, "compacted");
-    return store_.read(range, bytes_max);
+    PROA_TRY(EntryView entries, store_.read(range, bytes_max));
+    return keeps_fields_only ? fields_of(entries) : entries;
   }
   Result<void> write(const LogBatch& batch) override {
     if (fails) return fail(Errc::io_error, "the disk is broken");
@@ -182,6 +183,7 @@ class ScriptedLog final : public LogStore {
 
   bool fails = false;
   bool read_fails = false;
+  bool keeps_fields_only = false;
   bool disk_is_full = false;
   bool is_ready = true;
   std::size_t prepared = 0;
@@ -222,15 +224,23 @@ class ScriptedSnapshots final : public SnapshotStore {
   Result<OpenSnapshot> open(const std::string& id) const override {
     if (unreadable_.contains(id))
       return fail(Errc::corrupt, "the state does not match its checksum");
-    return store_.open(id);
+    PROA_TRY(OpenSnapshot opened, store_.open(id));
+    if (id == broken_) opened.state = std::make_unique<BrokenSource>();
+    return opened;
   }
   Result<void> remove(const std::string& id) override { return store_.remove(id); }
 
   void make_newest_unreadable() { unreadable_.insert(list()->front().id); }
+  void break_newest_after_opening() { broken_ = list()->front().id; }
 
   std::optional<Error> close_fails;
 
  private:
+  struct BrokenSource final : ByteSource {
+    Result<std::size_t> read(std::span<std::byte>) override {
+      return fail(Errc::io_error, "a bad sector");
+    }
+  };
   class Sink final : public SnapshotSink {
    public:
     Sink(std::unique_ptr<SnapshotSink> sink, const std::optional<Error>& close_fails)
@@ -250,6 +260,7 @@ class ScriptedSnapshots final : public SnapshotStore {
 
   MemorySnapshotStore store_;
   std::set<std::string> unreadable_;
+  std::string broken_;
 };
 
 class RecordingLogger final : public Logger {

@@ -26,4 +26,17 @@ inline EntryView entries_at(std::uint64_t first, std::initializer_list<std::uint
   return EntryView{wire::encode_block(entries)};
 }
 
+/// The same entries without their encoded form, as a user's transport or log store may give them.
+inline EntryView fields_of(const EntryView& entries) {
+  auto block = std::make_shared<EntryBlock>();
+  entries.for_each([&](Entry entry) {
+    if (!entry.data.empty())
+      entry.data = block->owners.emplace_back(SharedBytes::copy_of(entry.data));
+    entry.head = entry.tail = entry.extensions = {};
+    entry.data_apart = false;
+    block->entries.push_back(entry);
+  });
+  return EntryView{std::move(block)};
+}
+
 }  // namespace proa::driver

@@ -25,6 +25,9 @@ inline constexpr std::size_t kEntryBytesMin = 65;
 /// same bytes. Payloads must be shorter than 4 GiB.
 std::shared_ptr<const EntryBlock> encode_block(std::span<const NewEntry> entries);
 
+/// Encodes entries that a user's transport or log store has filled in without their encoded form.
+EntryView with_encoded_form(EntryView entries);
+
 /// The payload of a no-op that names the cluster. hashicorp/raft ignores the payload of a no-op.
 SharedBytes encode_cluster(ClusterId cluster);
 /// 0: the entry does not name the cluster.

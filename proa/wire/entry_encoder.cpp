@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cstring>
 
 #include "proa/base/detail/byte_order.hpp"
@@ -179,6 +180,27 @@ std::shared_ptr<const EntryBlock> encode_block(std::span<const NewEntry> entries
   const ByteView written{buffer.get(), bytes};
   block->owners.emplace_back(std::move(buffer), written);
   return block;
+}
+
+EntryView with_encoded_form(EntryView entries) {
+  const auto is_encoded = [](const EntryRun& run) { return !run.entries().front().head.empty(); };
+  if (std::ranges::all_of(entries.runs(), is_encoded)) return entries;
+  std::vector<NewEntry> plain;
+  plain.reserve(entries.size());
+  for (const EntryRun& run : entries.runs()) {
+    const auto shared = [&](ByteView bytes) {
+      return bytes.data() == nullptr ? SharedBytes{} : SharedBytes{run.block, bytes};
+    };
+    for (const Entry& entry : run.entries()) {
+      plain.push_back({.index = entry.index,
+                       .term = entry.term,
+                       .kind = entry.kind,
+                       .appended_at = entry.appended_at,
+                       .data = shared(entry.data),
+                       .extensions = shared(entry.extensions)});
+    }
+  }
+  return EntryView{encode_block(plain)};
 }
 
 }  // namespace proa::wire
