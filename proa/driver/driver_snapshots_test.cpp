@@ -291,6 +291,18 @@ TEST_F(DriverSnapshots, AreTakenAgainWhenNoReadableOneReachesTheLog) {
   EXPECT_EQ(sent().state->try_pull().chunk.size(), 10U);
 }
 
+TEST_F(DriverSnapshots, AreTakenAgainWhenTheNewestOpensButCannotBeRead) {
+  become_leader();
+  commit_and_take_snapshot();
+  snapshots->break_newest_after_opening();
+  const std::string broken = snapshots->list()->front().id;
+  lag_far_behind("c");
+  ASSERT_TRUE(sent().state->try_pull().end.value().error);
+  runtime->loop().post([this] { sent().done(fail(Errc::peer_unreachable, "it ended early")); });
+  settle();
+  EXPECT_NE(snapshots->list()->front().id, broken);
+}
+
 // hashicorp/raft would keep its conflicting entry 3, and refuse the entries after it.
 TEST_F(DriverSnapshots, AreTakenAnewForAGoFollowerWhoseLogReachesTheNewest) {
   become_leader();

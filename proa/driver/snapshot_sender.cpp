@@ -62,6 +62,9 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
     post_next();
   }
   const std::shared_ptr<BytePipe>& pipe() const { return pipe_; }
+  bool has_failed() const {
+    return has_failed_.copy();
+  }  ///< the snapshot cannot be read to its end
   const std::string& failures() const { return failures_; }  ///< valid after open()
 
  private:
@@ -70,7 +73,10 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
     if (cancelled_.copy()) return finish(Error{.detail = "the transfer was cancelled"});
     if (chunk_.empty()) {
       Result<SharedBytes> chunk = read_chunk(*source_);
-      if (!chunk) return finish(std::move(chunk).error());
+      if (!chunk) {
+        has_failed_.with([](bool& has_failed) { has_failed = true; });
+        return finish(std::move(chunk).error());
+      }
       if (chunk->empty()) return finish({});
       chunk_ = *std::move(chunk);
     }
@@ -89,6 +95,7 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
   LaneExecutor& lane_;
   std::shared_ptr<BytePipe> pipe_ = std::make_shared<BytePipe>();
   Guarded<bool> cancelled_;
+  Guarded<bool> has_failed_;
   std::string failures_;  ///< newer snapshots that could not be read
   std::unique_ptr<ByteSource> source_;
   SharedBytes chunk_;  ///< read and not yet pushed
@@ -135,6 +142,7 @@ void SnapshotSender::on_open(Peer& peer, LogIndex leader_commit, Result<Snapshot
 void SnapshotSender::on_reply(Result<Reply> reply) {
   if (!reply) {
     log(*parts_.logger, LogLevel::warn, "a snapshot was not sent: " + to_string(reply.error()));
+    if (reading_->has_failed()) reply.error().code = Errc::snapshot_not_found;
   }
   Done done = std::exchange(done_, {});
   if (done) done(sent_, std::move(reply));

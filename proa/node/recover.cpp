@@ -35,7 +35,16 @@ Result<void> store(Fsm& fsm, SnapshotStore& snapshots, const SnapshotMeta& meta)
     (void)sink->cancel();  // the first error says more
     return written;
   }
-  return sink->close();
+  PROA_TRY(sink->close());
+  PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
+  if (!stored.empty() && stored.front().last == meta.last &&
+      stored.front().configuration != meta.configuration) {
+    return fail(Errc::invalid_config,
+                "the snapshot store lists " + stored.front().id +
+                    " before the recovered snapshot; "
+                    "of two with the same end, SnapshotStore::list must put the later one first");
+  }
+  return {};
 }
 
 }  // namespace

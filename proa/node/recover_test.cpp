@@ -115,7 +115,7 @@ TEST_F(Recovery, FallsBackToAnOlderSnapshotIfTheNewestCannotBeRead) {
 
 /// A disk that cannot be read for a while: at the open of a snapshot, or in the middle of its
 /// state.
-struct UnreadableSnapshots final : SnapshotStore {
+struct UnreadableSnapshots : SnapshotStore {
   struct BrokenSource final : ByteSource {
     Result<std::size_t> read(std::span<std::byte>) override {
       return fail(Errc::io_error, "state.bin: Input/output error");
@@ -136,6 +136,27 @@ struct UnreadableSnapshots final : SnapshotStore {
   SnapshotStore& inner;
   bool opens = false;
 };
+
+// The server would start with the old members.
+TEST_F(Recovery, FailsIfTheStoreListsTheOldSnapshotFirst) {
+  struct OldestFirst final : UnreadableSnapshots {
+    using UnreadableSnapshots::UnreadableSnapshots;
+    Result<OpenSnapshot> open(const std::string& id) const override { return inner.open(id); }
+    Result<void> open() override { return inner.open(); }
+    Result<std::vector<SnapshotMeta>> list() const override {
+      PROA_TRY(std::vector<SnapshotMeta> stored, inner.list());
+      std::ranges::reverse(stored);
+      return stored;
+    }
+  };
+  store({{1}, {3}}, "s");
+  OldestFirst reversed(snapshots);
+  const Result<void> done =
+      recover_cluster(config(), fsm, {.logs = logs, .stable = stable, .snapshots = reversed},
+                      {.servers = {{.id = {"a"}, .address = {"a:2"}}}});
+  ASSERT_FALSE(done);
+  EXPECT_NE(done.error().detail.find("the later one first"), std::string::npos);
+}
 
 // The log may begin behind its end: an older snapshot would leave a gap.
 TEST_F(Recovery, FailsIfTheNewestSnapshotCannotBeReadNow) {

@@ -12,7 +12,8 @@
 
 namespace proa {
 
-/// Calls one other server. Threads: the loop.
+/// Calls one other server. The calls reach their handlers in the order they were made. Threads: the
+/// loop.
 class CallPeer {
  public:
   using Done = Fn<void(Result<SharedBytes>)>;

@@ -47,7 +47,7 @@ class LogStore {
   /// What the disk of the log can hold, with everything that is on it; 0: unknown. Any thread.
   virtual std::uint64_t disk_bytes() const { return 0; }
   /// Commands must be refused: the rest of the disk is needed for a new term, and for the snapshot
-  /// that makes room. Writes still succeed for a while. Any thread.
+  /// that makes room. Writes still succeed for a while. Needs first_within. Any thread.
   virtual bool is_full() const { return false; }
 };
 

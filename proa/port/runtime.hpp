@@ -20,8 +20,8 @@ class Executor {
 enum class Lane : std::uint8_t { log, reader, fsm, snapshot };
 
 /// A queue that runs blocking tasks one at a time, off the loop. A task ends by posting its result
-/// to the loop. The destructor runs all posted tasks first. Threads: the loop posts; tasks run on
-/// the lane.
+/// to the loop. The destructor runs all posted tasks first, also those that they post. Threads: the
+/// loop and the lanes post; tasks run on the lane.
 class LaneExecutor : public Executor {
  public:
   /// Posts a task that is expected to be short. An implementation may run it on the loop's thread,
@@ -73,7 +73,7 @@ class Runtime {
   /// futures run. Tasks registered by such a task run in the next turn.
   virtual void at_turn_end(Fn<void()> task) = 0;
 
-  virtual std::uint64_t seed() = 0;  ///< another random value at each call
+  virtual std::uint64_t seed() = 0;  ///< any thread; another random value at each call
 
   /// Whether the simulated process has crashed; its tasks and promises are dropped. Any thread.
   virtual bool ended() const { return false; }

@@ -37,7 +37,7 @@ class SnapshotStore {
   /// Ignores `meta.id` and `meta.size`: the store chooses the id and counts the bytes written.
   /// Keeps all other fields.
   virtual Result<std::unique_ptr<SnapshotSink>> create(const SnapshotMeta& meta) = 0;
-  /// Newest first: by term, then by index.
+  /// Newest first: by term, then by index, then by the order of their creation.
   virtual Result<std::vector<SnapshotMeta>> list() const = 0;
   /// Errors: snapshot_not_found; corrupt if a checksum does not match.
   virtual Result<OpenSnapshot> open(const std::string& id) const = 0;

@@ -39,7 +39,8 @@ class Peer {
   virtual ~Peer() = default;  ///< runs every waiting callback with an error
   /// Returns false if too many requests of the channel are unanswered: nothing is sent and `done`
   /// is not used. Otherwise `done` runs exactly once, after this call. Errors: peer_unreachable,
-  /// protocol_error, unsupported_protocol.
+  /// protocol_error, unsupported_protocol. A control request that is refused counts as failed, so
+  /// take at least 16 of these.
   virtual bool send(Channel channel, const Request& request, Respond& done) = 0;
   /// Runs `callback` once, after this call, when send would accept a request again.
   virtual void when_writable(Channel channel, Fn<void()> callback) = 0;
