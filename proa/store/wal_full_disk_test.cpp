@@ -21,6 +21,28 @@ class WalOnFullDisk : public WalDamage {
   }
 };
 
+// The kernel takes the pages of a failed sync for clean, so it may drop them during the next start.
+TEST(WalAfterAFailedSync, ReportsOnlyWhatItHasCopied) {
+  const auto disk = std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1);
+  const auto entry = [](std::uint64_t index) {
+    const NewEntry made{.index = {index}, .term = {1}, .data = bytes_of("x")};
+    return LogBatch{.entries = EntryView{wire::encode_block(std::span{&made, 1})}};
+  };
+  {
+    const auto files = std::make_shared<testing::SimFileSystem>(disk);
+    Wal log(files, "/log", {.segment_bytes = 65536, .seed = 1});
+    ASSERT_TRUE(log.open() && log.write(entry(1)));
+    disk->fail_after(1, testing::DiskFault::Kind::sync_error);
+    ASSERT_FALSE(log.write(entry(2)));
+  }
+  const auto files = std::make_shared<testing::SimFileSystem>(disk);
+  files->set_on_change([&](const testing::DiskOperation& operation) {
+    if (operation.path.ends_with("tail.copy")) disk->drop_lost_pages();
+  });
+  Wal log(files, "/log", {.segment_bytes = 65536, .seed = 2});
+  EXPECT_EQ(log.open().value().log.entries.last, LogIndex{1});
+}
+
 TEST_F(WalOnFullDisk, GoesOnWithoutAFooter) {
   start();
   write(1, kBatches);

@@ -444,7 +444,13 @@ void note_failed_sync(FileSystem& files, const std::string& directory) {
 }
 
 Result<RecoveredWal> recover_wal(FileSystem& files, const std::string& directory) {
-  return Recovery(files, directory).run();
+  PROA_TRY(RecoveredWal first, Recovery(files, directory).run());
+  if (!first.tail_copied) return first;
+  // The kernel may have dropped the unwritten pages between their check and the copy.
+  PROA_TRY(RecoveredWal copied, Recovery(files, directory).run());
+  copied.tail_copied = true;
+  copied.torn_tail = copied.torn_tail || first.torn_tail;
+  return copied;
 }
 
 Result<LogSummary> inspect_wal(FileSystem& files, const std::string& directory) {

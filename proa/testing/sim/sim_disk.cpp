@@ -221,6 +221,19 @@ void SimDisk::decide_sector(SimInode& inode, std::uint32_t sector, std::uint64_t
   inode.medium.write(begin, medium);
 }
 
+void SimDisk::drop_lost_pages() {
+  const auto drop = [](auto&& self, SimDirectory& directory) -> void {
+    for (auto& [name, node] : directory.cache) {
+      if (node.directory != nullptr) self(self, *node.directory);
+      if (node.file == nullptr || !node.file->pages_lost || !node.file->dirty.empty()) continue;
+      const std::uint64_t size = node.file->cache.size();
+      node.file->cache = node.file->medium;
+      node.file->cache.resize(size);
+    }
+  };
+  drop(drop, *root_);
+}
+
 void SimDisk::lose_everything_unsynced() {
   const auto lose = [](auto&& self, SimDirectory& directory) -> void {
     directory.pending.clear();

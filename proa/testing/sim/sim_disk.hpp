@@ -116,6 +116,8 @@ class SimDisk {
   PowerCutReport cut_power();
   /// A power cut that loses every unsynced change.
   void lose_everything_unsynced();
+  /// Evicts the pages that a failed sync has left clean, of the files without later writes.
+  void drop_lost_pages();
   /// Writes a drawn part of the page cache back, as a kernel may at any time.
   void write_back_some();
   /// An independent copy of disk and page cache.
