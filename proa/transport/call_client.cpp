@@ -67,7 +67,7 @@ class CallOutbound final : public CallConnectionOwner,
   std::shared_ptr<CallConnection> connection_ = {};
   std::optional<CallHello> hello_ = {};
   Instant hello_due_ = Instant::never();
-  std::optional<Instant> silent_since_ = {};  ///< when the oldest late call was sent
+  std::optional<Instant> silent_since_ = {};  ///< and a late call was open
   Instant redial_at_ = {};
   Error last_failure_ = {};
 
@@ -265,12 +265,14 @@ void CallOutbound::watch() {
   });
 }
 
-/// Whether nothing was received for so long since a late call was sent that the connection counts
+/// Whether nothing was received for so long while a late call was open that the connection counts
 /// as broken. The limit of one call may be shorter than a round trip.
 bool CallOutbound::shows_silence(const Call& late, Instant now) {
   constexpr Duration kSilenceMin = std::chrono::seconds{1};
-  if (!late.sent_at || !hello_ || *late.sent_at < connection_->heard_at()) return false;
-  if (!silent_since_ || *silent_since_ < connection_->heard_at()) silent_since_ = late.sent_at;
+  if (!late.sent_at || !hello_) return false;
+  const Instant heard_at = connection_->heard_at();
+  if (!silent_since_ || *silent_since_ < heard_at)
+    silent_since_ = std::max(*late.sent_at, heard_at);
   return kSilenceMin <= now - *silent_since_;
 }
 

@@ -155,6 +155,18 @@ TEST_F(Calls, TimeOutAndCloseABrokenConnection) {
   EXPECT_TRUE(heard.ends_with("again ")) << heard;
 }
 
+TEST_F(Calls, CloseAConnectionThatBreaksAfterSomeAnswers) {
+  connect();
+  call(kKept, "", 2s);
+  call(kKept, "", 1h);
+  settle();
+  runtime->advance(50ms);
+  call(kEcho, "last");
+  settle();
+  runtime->advance(2s);
+  EXPECT_EQ(heard, "last deadline? peer_unreachable? ");
+}
+
 TEST_F(Calls, AreRefusedBeyondTheLimitsOfNumberAndSize) {
   connect({.call_bytes_max = 10, .open_calls_max = 2});
   call(kKept, "");
