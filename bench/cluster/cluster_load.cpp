@@ -98,6 +98,7 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
   return {
       {"clients", options.clients},
       {"commits", result.commits},
+      {"acknowledged", result.acknowledged},
       {"last_index", leader.raft->status().last_log.index.value},
       {"errors", result.errors},
       {"commits_per_second", commits / seconds},
@@ -170,6 +171,8 @@ Result<void> run_leader(const Arguments& arguments) {
   const auto nanoseconds = [](double seconds) {
     return Duration{static_cast<std::int64_t>(seconds * 1e9)};
   };
+  // Each acknowledged command needs an entry of its own after those that fill the log.
+  LogIndex acknowledged = leader.raft->status().applied_index;
   std::size_t runs_left = arguments.clients.size();  // the kill follows the last one without a wait
   for (const std::size_t clients : arguments.clients) {
     json::object result =
@@ -182,14 +185,20 @@ Result<void> run_leader(const Arguments& arguments) {
                  .warm_up = nanoseconds(arguments.warm_up),
                  .measured = nanoseconds(arguments.seconds)});
     if (result["commits"] == 0) return fail(Errc::deadline, "no write was acknowledged in a run");
+    if (!is_running(meter.processes[1]) || !is_running(meter.processes[2]))
+      return fail(Errc::shutdown,
+                  "a follower has ended, so the figures are not those of three servers");
+    acknowledged = acknowledged + result["acknowledged"].as_uint64();
     result["proposers"] = arguments.proposers;
     if (!arguments.takes_turns) result.erase("permilles_us");
     std::printf("%s\n", json::serialize(result).c_str());
     std::fflush(stdout);
     if (--runs_left > 0 && arguments.takes_turns && std::getchar() == EOF) break;
   }
-  LogIndex acknowledged;  // read on the loop, after the turn of the last answer
-  Fn<void()> look = [&] { acknowledged = leader.raft->status().applied_index; };
+  // On the loop, after the turn of the last answer.
+  Fn<void()> look = [&] {
+    acknowledged = std::max(acknowledged, leader.raft->status().applied_index);
+  };
   leader.runtime->run_on_loop(look);
   std::ofstream{arguments.data + kAcknowledged} << acknowledged.value;
   stop(meter.processes[1]);

@@ -37,8 +37,10 @@ struct Local {
   Histogram latency = {};
   std::uint64_t commits = 0;
   std::uint64_t errors = 0;
+  std::uint64_t acknowledged = 0;
 
   void count(const Run& run, Duration took, bool done) {
+    acknowledged += done ? 1 : 0;
     if (run.phase.load(std::memory_order_relaxed) != Phase::measured) return;
     if (!done) {
       ++errors;
@@ -52,6 +54,7 @@ struct Local {
     result.latency.add(latency);
     result.commits += commits;
     result.errors += errors;
+    result.acknowledged += acknowledged;
   }
 };
 

@@ -26,6 +26,7 @@ struct LoadResult {
   Histogram latency = {};
   std::uint64_t commits = 0;
   std::uint64_t errors = 0;
+  std::uint64_t acknowledged = 0;  ///< also before and after the measured time
   Duration took = {};
 };
 

@@ -81,6 +81,8 @@ void stop(pid_t process) {
   waitpid(process, nullptr, 0);
 }
 
+bool is_running(pid_t child) { return waitpid(child, nullptr, WNOHANG) == 0; }
+
 /// The sockets stay open and never listen. So a server can bind their ports with SO_REUSEADDR, but
 /// the system gives them to no connection of another process.
 std::vector<std::uint16_t> free_ports(std::size_t count) {

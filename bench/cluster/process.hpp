@@ -19,6 +19,7 @@ ProcessUsage usage_of(pid_t process);
 /// Starts this program again with other arguments.
 pid_t start_self(const std::vector<std::string>& arguments);
 void stop(pid_t process);
+bool is_running(pid_t child);
 
 /// Ports of loopback for servers. They are reserved until this process ends.
 std::vector<std::uint16_t> free_ports(std::size_t count);
