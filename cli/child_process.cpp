@@ -81,13 +81,14 @@ void ChildProcess::signal(int number) const {
   if (pid_ != 0) ::kill(pid_, number);
 }
 
-void ChildProcess::kill_and_wait() {
-  if (pid_ == 0) return;
+bool ChildProcess::kill_and_wait() {
+  if (pid_ == 0) return false;
   ::kill(pid_, SIGKILL);
   int status = 0;
   while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
   }
   pid_ = 0;
+  return WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
 }
 
 std::string own_path() {

@@ -23,7 +23,7 @@ class ChildProcess {
   /// Reads its standard output until a line that begins so. Errors: io_error, it ended before.
   Result<void> wait_for_line(std::string_view begin);
   void signal(int number) const;
-  void kill_and_wait();
+  bool kill_and_wait();  ///< false: it had ended in another way
 
  private:
   ChildProcess(pid_t pid, int output) : pid_(pid), output_(output) {}

@@ -62,7 +62,8 @@ class Peer:
 
     def kill(self):
         self.signal(signal.SIGKILL)
-        self.process.wait()
+        if (status := self.process.wait()) != -signal.SIGKILL:
+            raise Failed(f"{self.name} has ended by itself, with status {status}")
         self.kills += 1
 
     def ask(self, line, seconds=20):

@@ -221,7 +221,11 @@ class Cluster:
             self.running[member.name].wait_line("ready")
 
     def kill(self, name: str) -> None:
-        self.running.pop(name).kill()
+        process = self.running.pop(name)
+        process.kill()
+        if -process.child.returncode in (signal.SIGABRT, signal.SIGSEGV, signal.SIGBUS):
+            self.close()
+            raise AssertionError(f"{name} has crashed with signal {-process.child.returncode}")
 
     def stop(self, name: str) -> int:
         process = self.running.pop(name)

@@ -10,7 +10,7 @@ using resp::ReplyType;
 using testing::Operation;
 
 /// For one key with some 2000 operations. Each step remembers a bit for each of them.
-constexpr testing::SearchLimits kSearch = {.steps_max = 100'000};
+constexpr testing::SearchLimits kSearch = {.steps_max = 1'000'000};
 
 /// Every error but TIMEOUT says that the server did not execute the request.
 RequestResult result_of(const std::optional<ClientReply>& reply) {
@@ -78,10 +78,12 @@ std::vector<Operation> ClientHistory::operations() const {
   return all;
 }
 
-std::optional<std::string> ClientHistory::violation(const testing::DataModel& model) {
+std::optional<std::string> ClientHistory::violation(const testing::DataModel& model) const {
   for (const auto& [key, operations] : keys_) {
     const testing::Judgement found = testing::judge(operations, model, kSearch);
-    if (found.verdict == testing::Verdict::undecided) ++undecided_;
+    // The search ends early only where it finds an order, so a lost write is the likely cause.
+    if (found.verdict == testing::Verdict::undecided)
+      return "linearizability: " + key + ": no order is found within the limit of the search";
     if (found.verdict != testing::Verdict::not_linearizable) continue;
     return "linearizability: " + key + ": " + found.drawing;
   }

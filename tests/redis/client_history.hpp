@@ -28,12 +28,11 @@ class ClientHistory {
   std::vector<std::string> keys() const;
   std::vector<testing::Operation> operations() const;  ///< of all keys, one after the other
   /// The first key whose history is not linearizable, with a drawing.
-  std::optional<std::string> violation(const testing::DataModel& model = testing::KeyValueModel{});
-  std::uint64_t undecided() const { return undecided_; }  ///< keys whose check took too long
+  std::optional<std::string> violation(
+      const testing::DataModel& model = testing::KeyValueModel{}) const;
 
  private:
   std::map<std::string, std::vector<testing::Operation>> keys_ = {};
-  std::uint64_t undecided_ = 0;
 };
 
 }  // namespace proa::redis

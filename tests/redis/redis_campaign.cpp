@@ -117,8 +117,6 @@ class Campaign {
         checked.snapshots_restored_at_start + checked.snapshots_installed;
     report.violation = good ? history_.violation() : cluster_.invariants().violation();
     if (!report.violation) report.violation = violation_of_expiring_keys();
-    report.tally.undecided_expiring = expiring_.undecided();
-    report.tally.undecided = history_.undecided() + expiring_.undecided();
     report.history = history_.operations();
     std::ranges::copy(expiring_.operations(), std::back_inserter(report.history));
     return report;
@@ -433,7 +431,6 @@ void CampaignTally::add(const CampaignTally& other) {
   for (std::size_t kind = 0; kind < writes_of.size(); ++kind)
     writes_of[kind] += other.writes_of[kind];
   reads += other.reads;
-  undecided += other.undecided;
   refused += other.refused;
   unknown_told += other.unknown_told;
   unknown_ended += other.unknown_ended;
@@ -446,7 +443,6 @@ void CampaignTally::add(const CampaignTally& other) {
   deadlines += other.deadlines;
   expired += other.expired;
   clock_steps += other.clock_steps;
-  undecided_expiring += other.undecided_expiring;
   watched += other.watched;
 }
 

@@ -17,7 +17,6 @@ struct CampaignTally {
   /// Of these, by testing::Operation::Kind; without keys that have deadlines.
   std::array<std::uint64_t, testing::Operation::kKinds> writes_of = {};
   std::uint64_t reads = 0;          ///< answered
-  std::uint64_t undecided = 0;      ///< keys whose check took too long
   std::uint64_t refused = 0;        ///< with a reply that says not executed
   std::uint64_t unknown_told = 0;   ///< with a reply that says outcome unknown
   std::uint64_t unknown_ended = 0;  ///< the connection ended before the answer
@@ -30,8 +29,7 @@ struct CampaignTally {
   std::uint64_t deadlines = 0;           ///< given to keys, acknowledged
   std::uint64_t expired = 0;             ///< reads that found no key, of keys with deadlines
   std::uint64_t clock_steps = 0;
-  std::uint64_t undecided_expiring = 0;  ///< part of `undecided`: keys with deadlines
-  std::uint64_t watched = 0;             ///< transactions that were executed after WATCH
+  std::uint64_t watched = 0;  ///< transactions that were executed after WATCH
 
   void add(const CampaignTally& other);
 };

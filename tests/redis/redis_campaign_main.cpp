@@ -40,16 +40,13 @@ void print(const proa::redis::CampaignTally& tally) {
       "because the connection ended, %llu reads; %llu requests through followers, %llu leaders "
       "crashed, %llu pauses, %llu transfers, %llu snapshots taken, %llu restored; %llu deadlines "
       "set, %llu reads "
-      "of expired keys, %llu clocks set; %llu transactions after WATCH; %llu histories undecided, "
-      "%llu of "
-      "them of keys with deadlines\n",
+      "of expired keys, %llu clocks set; %llu transactions after WATCH\n",
       number(tally.seeds), number(tally.writes), of(Kind::write), of(Kind::compare_and_set),
       of(Kind::remove), of(Kind::increment), number(tally.refused), number(tally.unknown_told),
       number(tally.unknown_ended), number(tally.reads), number(tally.through_followers),
       number(tally.leader_crashes), number(tally.pauses), number(tally.transfers),
       number(tally.snapshots_taken), number(tally.snapshots_restored), number(tally.deadlines),
-      number(tally.expired), number(tally.clock_steps), number(tally.watched),
-      number(tally.undecided), number(tally.undecided_expiring));
+      number(tally.expired), number(tally.clock_steps), number(tally.watched));
 }
 
 void keep(const std::vector<proa::testing::Operation>& history, const std::string& path) {

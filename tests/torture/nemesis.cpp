@@ -37,6 +37,12 @@ Result<void> Servers::start(std::size_t which) {
   return {};
 }
 
+Result<void> Servers::kill(std::size_t which) {
+  if (std::exchange(children_[which], nullptr)->kill_and_wait()) return {};
+  return fail(Errc::shutdown,
+              "n" + std::to_string(which + 1) + " has ended by itself; see its log");
+}
+
 void Nemesis::wait(std::uint64_t milliseconds_min, std::uint64_t milliseconds_max) {
   std::this_thread::sleep_for(
       std::chrono::milliseconds{random_.between(milliseconds_min, milliseconds_max)});
@@ -60,7 +66,7 @@ Result<void> Nemesis::kill_some() {
   const std::size_t count = random_.percent(60) ? 1 : random_.percent(50) ? 2 : Servers::kCount;
   const std::size_t first = random_.below(Servers::kCount);
   for (std::size_t number = 0; number < count; ++number)
-    servers_.kill((first + number) % Servers::kCount);
+    PROA_TRY(servers_.kill((first + number) % Servers::kCount));
   strikes_.kills += count;
   strikes_.kills_of_majority += count > 1 ? 1U : 0U;
   wait(0, 700);

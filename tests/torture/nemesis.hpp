@@ -22,7 +22,8 @@ class Servers {
   Result<void> start(std::size_t which);
   /// Waits until it serves clients.
   Result<void> wait_ready(std::size_t which) { return children_[which]->wait_for_line("ready"); }
-  void kill(std::size_t which) { children_[which].reset(); }
+  /// Errors: it had ended by itself.
+  Result<void> kill(std::size_t which);
   void signal(std::size_t which, int number) const { children_[which]->signal(number); }
   bool is_running(std::size_t which) const { return children_[which] != nullptr; }
   std::string clients(std::size_t which) const { return address(which, 0); }
@@ -49,7 +50,8 @@ class Nemesis {
  public:
   Nemesis(Servers& servers, std::uint64_t seed) : servers_(servers), random_(seed) {}
 
-  /// Kills and pauses servers until `end`; then all run. Errors: a server does not start again.
+  /// Kills and pauses servers until `end`; then all run. Errors: a server has ended by itself,
+  /// or does not start again.
   Result<void> run_until(Instant end);
   const Strikes& strikes() const { return strikes_; }
 

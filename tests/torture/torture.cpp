@@ -39,13 +39,13 @@ struct Options {
   bool without_syncs = false;
 };
 
-constexpr int kStartsMax = 3;  ///< each on other ports, because one may be in use
+constexpr int kStartsMax = 5;  ///< each on other ports, because one may be in use
 
 /// A problem that a run has found.
 struct Finding {
   enum class Kind {
     no_start,    ///< the servers did not start, which proves nothing
-    stuck,       ///< after the faults a server does not start, or accepts no writes
+    stuck,       ///< a server ends by itself, does not start again, or accepts no writes
     lost_write,  ///< the history is not linearizable
   };
   Kind kind = Kind::no_start;
@@ -96,7 +96,7 @@ class Torture {
     Clients clients{addresses, "r" + std::to_string(number), random_.next()};
     const auto nemesis_ended = nemesis_.run_until(now() + kRound);
     clients.stop();
-    if (!nemesis_ended) return stuck("a server does not start: " + nemesis_ended.error().detail);
+    if (!nemesis_ended) return stuck(nemesis_ended.error().detail);
     const Instant healed = now();
     for (const std::string& address : addresses)
       if (auto found = wait_until_it_writes(address, healed)) return stuck(*found);
@@ -105,11 +105,6 @@ class Torture {
       if (auto found = clients.read_all(address)) return stuck(*found);
     report(number, clients.tally(), recovery);
     const auto why = clients.history().violation();
-    if (const std::uint64_t undecided = clients.history().undecided()) {
-      std::printf("round %llu: the check of %llu keys took too long\n",
-                  static_cast<unsigned long long>(number),
-                  static_cast<unsigned long long>(undecided));
-    }
     return why ? std::optional{Finding{.kind = Finding::Kind::lost_write, .text = *why}}
                : std::nullopt;
   }
@@ -154,7 +149,7 @@ int judge(const Options& options, const std::optional<Finding>& found, Duration 
   const auto seconds = static_cast<long long>(took / 1s);
   const std::string text = found ? found->text : "nothing";
   if (options.without_syncs) {
-    const bool proved = found && found->kind != Finding::Kind::no_start;
+    const bool proved = found && found->kind == Finding::Kind::lost_write;
     std::printf("%s after %lld s, without syncs: %s\n",
                 proved ? "found, as it must be," : "NOT FOUND", seconds, text.c_str());
     return proved ? 0 : 1;
@@ -181,7 +176,8 @@ int run(Options options) {
   for (int start = 1; start <= kStartsMax; ++start) {
     Torture torture{options};
     found = torture.run();
-    if (!found || found->kind != Finding::Kind::no_start) break;
+    if (!found || found->kind == Finding::Kind::lost_write) break;
+    if (found->kind == Finding::Kind::stuck && !options.without_syncs) break;
     std::printf("start %d on port %u: %s\n", start, unsigned{options.port}, found->text.c_str());
     options.port = block_of_ports(::getpid() + start * 37);
     std::filesystem::remove_all(options.directory);  // it names the ports
