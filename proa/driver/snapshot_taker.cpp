@@ -34,25 +34,11 @@ class CountingSink final : public SnapshotSink {
   std::uint64_t bytes_ = 0;
 };
 
-/// A source may use its store, and the caller may keep it for longer than the node.
-struct SourceWithStore final : ByteSource {
-  SourceWithStore(std::shared_ptr<SnapshotStore> of, std::unique_ptr<ByteSource> opened)
-      : store(std::move(of)), source(std::move(opened)) {}
-  Result<std::size_t> read(std::span<std::byte> buffer) override { return source->read(buffer); }
-  std::shared_ptr<SnapshotStore> store;
-  std::unique_ptr<ByteSource> source;
-};
-
-Result<OpenSnapshot> open_in(const std::shared_ptr<SnapshotStore>& snapshots, std::string id) {
-  if (id.empty()) {
-    PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots->list());
-    if (stored.empty())
-      return refused(Errc::snapshot_not_found, "this server has no snapshot; take one first");
-    id = stored.front().id;
-  }
-  PROA_TRY(OpenSnapshot opened, snapshots->open(id));
-  opened.state = std::make_unique<SourceWithStore>(snapshots, std::move(opened.state));
-  return opened;
+Result<OpenSnapshot> open_in(const SnapshotStore& snapshots, const std::string& id) {
+  if (!id.empty()) return snapshots.open(id);
+  PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
+  if (!stored.empty()) return snapshots.open(stored.front().id);
+  return refused(Errc::snapshot_not_found, "this server has no snapshot; take one first");
 }
 
 /// After a start, a state machine with a storage of its own may be ahead of `applied`. A snapshot
@@ -168,7 +154,7 @@ void SnapshotTaker::open(std::string id, Promise<OpenSnapshot> promise) {
   opening_.emplace(number, std::move(promise));
   around_.snapshot_lane.post(lane_task(
       parts_.runtime,
-      [id = std::move(id), snapshots = parts_.snapshots] { return open_in(snapshots, id); },
+      [id = std::move(id), snapshots = parts_.snapshots] { return open_in(*snapshots, id); },
       lifetime_.guard([this, number](Result<OpenSnapshot> opened) {
         around_.turn.complete_at_turn_end(std::move(opening_.extract(number).mapped()),
                                           std::move(opened));

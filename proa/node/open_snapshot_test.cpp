@@ -41,16 +41,5 @@ TEST_F(Backups, AreSnapshotsThatTheProgramOpens) {
   EXPECT_EQ(await(raft.open_snapshot()).error().code, Errc::shutdown);
 }
 
-TEST_F(Backups, KeepTheirStoreAlive) {
-  found("a");
-  write("x");
-  ASSERT_TRUE(await(nodes["a"].raft->snapshot()));
-  const auto opened = await(nodes["a"].raft->open_snapshot());
-  const std::weak_ptr store = nodes["a"].snapshots;
-  nodes.clear();
-  run_for(std::chrono::seconds{1});
-  EXPECT_FALSE(store.expired());
-}
-
 }  // namespace
 }  // namespace proa
