@@ -65,9 +65,11 @@ Exit refuse_if_unsafe(const ClusterView& view, const Server& gone, const std::st
   std::size_t voters = 0;
   std::size_t reached = 0;
   std::string missing;
+  std::string diverged;
   for (const MemberView& member : view.members) {
     if (member.server.suffrage != Suffrage::voter || member.server.id == gone.id) continue;
     ++voters;
+    if (member.has_diverged) diverged = name_of(member.server.id);
     const bool is_there =
         member.status && member.status->id == member.server.id && !member.has_diverged;
     reached += is_there ? 1U : 0U;
@@ -75,11 +77,26 @@ Exit refuse_if_unsafe(const ClusterView& view, const Server& gone, const std::st
   }
   if (voters > 0 && reached >= voters / 2 + 1) return Exit::ok;
   if (voters == 0) return report(Exit::refused, change + " would leave no voter");
+  if (!diverged.empty()) {
+    return report(Exit::refused, change + " would leave no quorum: " + diverged + " has other data",
+                  "replace " + diverged + " first");
+  }
   return report(Exit::refused,
                 change + " would leave " + std::to_string(voters) + " voters, of which " +
                     std::to_string(voters - reached) + " cannot be reached (" + missing +
                     "): no quorum",
                 "start " + missing + " first; --force makes the change anyway");
+}
+
+/// Without a leader the newest configuration may be old, or may never be committed.
+Exit print_done_before(const ClusterOptions& options, const ClusterView& view,
+                       const std::string& done, const Server& server) {
+  if (!view.leader) {
+    return report(Exit::no_leader, "no leader confirms that " + server.id.value + " is " + done,
+                  "repeat the command when the cluster has a leader");
+  }
+  return print_change(options, "already " + done, server,
+                      CallWriter{}.u64(view.configuration_index.value).take());
 }
 
 constexpr int kChangesSeenMax = 10;
@@ -103,8 +120,7 @@ Exit add_server(const ClusterOptions& options, AdminClient& client, const Server
     const auto member = std::ranges::find(view->members, server.id,
                                           [](const MemberView& at) { return at.server.id; });
     if (member != view->members.end() && member->server == server) {
-      return print_change(options, "already added", server,
-                          CallWriter{}.u64(view->configuration_index.value).take());
+      return print_done_before(options, *view, "added", server);
     }
     const Server* const earlier = earlier_at(*view, server);
     if (earlier != nullptr && earlier->suffrage == Suffrage::voter) {
@@ -147,14 +163,8 @@ Exit remove_member(const ClusterOptions& options, const std::string& name, bool 
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto server = view.find(name);
     const bool is_whole_id = name.find('#') != std::string::npos;  // an id is never used again
-    if (!server && is_whole_id && !view.members.empty()) {
-      if (!view.leader) {
-        return report(Exit::no_leader, "no leader confirms that " + name + " is no member",
-                      "repeat the command when the cluster has a leader");
-      }
-      return print_change(options, "already removed", {.id = {name}},
-                          CallWriter{}.u64(view.configuration_index.value).take());
-    }
+    if (!server && is_whole_id && !view.members.empty())
+      return print_done_before(options, view, "removed", {.id = {name}});
     if (!server) return report_not_found(server.error());
     if (!force && server->suffrage == Suffrage::voter) {
       const Exit safe = refuse_if_unsafe(view, *server, "removing " + name_of(server->id));

@@ -213,15 +213,18 @@ class UnequalLogs(MembershipTest):
         else:
             self.fail(refusal.exception)
         self.assertRegex(cluster.change("status").stdout, r"(?s)DEGRADED +2/3 voters.*n3 +follower +diverged")
+        self.assertIn("n3 has other data", cluster.change("member", "remove", "n1").stderr)
 
 
-class Removal(MembershipTest):
-    def test_only_a_leader_confirms_that_a_server_is_removed(self) -> None:
+class Repeated(MembershipTest):
+    def test_only_a_leader_confirms_that_a_change_is_done(self) -> None:
         cluster = self.with_a_key()
         self.assertIn("already removed", cluster.change("member", "remove", "n4#1").stdout)
         cluster.close()
         cluster.start("n1").wait_line("ready")
         self.assertIn("no leader confirms", cluster.run("member", "remove", "n4#1").stderr)
+        address = f"127.0.0.1:{cluster.member('n1').peers}"
+        self.assertIn("no leader confirms", cluster.run("member", "add", address).stderr)
 
 
 class ListOfOne(MembershipTest):
