@@ -298,7 +298,7 @@ TEST_F(DriverSnapshots, AreTakenAgainWhenTheNewestOpensButCannotBeRead) {
   const std::string broken = snapshots->list()->front().id;
   lag_far_behind("c");
   ASSERT_TRUE(sent().state->try_pull().end.value().error);
-  runtime->loop().post([this] { sent().done(fail(Errc::peer_unreachable, "it ended early")); });
+  runtime->loop().post([this] { sent().done(Reply{InstallSnapshotReply{.term = {2}}}); });
   settle();
   EXPECT_NE(snapshots->list()->front().id, broken);
 }

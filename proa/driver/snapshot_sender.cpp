@@ -62,9 +62,7 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
     post_next();
   }
   const std::shared_ptr<BytePipe>& pipe() const { return pipe_; }
-  bool has_failed() const {
-    return has_failed_.copy();
-  }  ///< the snapshot cannot be read to its end
+  std::optional<Error> source_error() const { return source_error_.copy(); }
   const std::string& failures() const { return failures_; }  ///< valid after open()
 
  private:
@@ -74,7 +72,7 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
     if (chunk_.empty()) {
       Result<SharedBytes> chunk = read_chunk(*source_);
       if (!chunk) {
-        has_failed_.with([](bool& has_failed) { has_failed = true; });
+        source_error_.with([&](std::optional<Error>& error) { error = chunk.error(); });
         return finish(std::move(chunk).error());
       }
       if (chunk->empty()) return finish({});
@@ -95,7 +93,7 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
   LaneExecutor& lane_;
   std::shared_ptr<BytePipe> pipe_ = std::make_shared<BytePipe>();
   Guarded<bool> cancelled_;
-  Guarded<bool> has_failed_;
+  Guarded<std::optional<Error>> source_error_;
   std::string failures_;  ///< newer snapshots that could not be read
   std::unique_ptr<ByteSource> source_;
   SharedBytes chunk_;  ///< read and not yet pushed
@@ -140,9 +138,11 @@ void SnapshotSender::on_open(Peer& peer, LogIndex leader_commit, Result<Snapshot
 }
 
 void SnapshotSender::on_reply(Result<Reply> reply) {
+  // Whatever the transport or the peer has made of it.
+  if (const std::optional<Error> why = reading_->source_error())
+    reply = fail(Errc::snapshot_not_found, "it cannot be read; another is taken: " + why->detail);
   if (!reply) {
     log(*parts_.logger, LogLevel::warn, "a snapshot was not sent: " + to_string(reply.error()));
-    if (reading_->has_failed()) reply.error().code = Errc::snapshot_not_found;
   }
   Done done = std::exchange(done_, {});
   if (done) done(sent_, std::move(reply));

@@ -108,6 +108,14 @@ TEST_P(Forwarding, AServerWithTheStateOfALostRestoreAnswersNoRead) {
   go_on();
   ASSERT_TRUE(*read && !**read);
   EXPECT_THAT((*read)->error().detail, HasSubstr("has other data than the leader"));
+
+  // The cluster's log may now end after the snapshot.
+  const auto command = watch(raft(first).apply(bytes_of(std::int64_t{2})));
+  go_on();
+  const auto later = watch(raft(first).read(ReadLevel::linearizable, [] { return 1; }));
+  go_on();
+  EXPECT_TRUE(*command && !**command);
+  EXPECT_TRUE(*later && !**later);
 }
 
 // Otherwise a follower learns only with the next AppendEntries that an entry is committed.

@@ -371,6 +371,16 @@ TEST(AsyncGet, IsAwaitedByACoroutineThatSeesValuesAndErrors) {
   EXPECT_EQ(sum.get_future().get(), 107);
 }
 
+TEST(AsyncGet, LetsAHandlerThrowAsAnyOfAsio) {
+  boost::asio::io_context io;
+  const auto runtime = make_runtime(io).value();
+  Promise<int> promise(runtime);
+  const auto handler = [](const Result<int>&) { throw std::runtime_error{"of the handler"}; };
+  async_get(promise.future(), boost::asio::bind_executor(io, handler));
+  runtime->loop().post([&] { promise.complete(7); });
+  EXPECT_THROW(io.run(), std::runtime_error);
+}
+
 // ~Raft relies on it: its caller destroys what the callbacks of futures use.
 TEST_P(AsioLoop, RunOnLoopReturnsAfterTheCallbacksOfItsTurn) {
   for (int round = 0; round < 200; ++round) {

@@ -60,7 +60,7 @@ std::unique_ptr<LaneExecutor> LoopRuntime::make_lane(Lane lane) {
   return lanes_->make_lane(lane, watchdog_->watch(name_of(lane)));
 }
 
-/// Returns at the end of the turn, after the callbacks of futures that were ready before.
+/// The callbacks of futures that were ready before have then run too; ~Raft relies on that.
 void LoopRuntime::run_on_loop(Fn<void()>& task) {
   if (on_loop()) return task();
   PROA_ASSERT(!LanePool::on_lane_thread());

@@ -447,9 +447,10 @@ Result<RecoveredWal> recover_wal(FileSystem& files, const std::string& directory
   PROA_TRY(RecoveredWal first, Recovery(files, directory).run());
   if (!first.tail_copied) return first;
   // The kernel may have dropped the unwritten pages between their check and the copy.
+  const bool torn_tail = std::exchange(first, {}).torn_tail;  // closes its files
   PROA_TRY(RecoveredWal copied, Recovery(files, directory).run());
   copied.tail_copied = true;
-  copied.torn_tail = copied.torn_tail || first.torn_tail;
+  copied.torn_tail = copied.torn_tail || torn_tail;
   return copied;
 }
 
