@@ -67,7 +67,7 @@ class CallOutbound final : public CallConnectionOwner,
   std::shared_ptr<CallConnection> connection_ = {};
   std::optional<CallHello> hello_ = {};
   Instant hello_due_ = Instant::never();
-  std::optional<Instant> silent_since_ = {};  ///< and a late call was open
+  std::optional<Instant> silent_since_ = {};  ///< see shows_silence
   Instant redial_at_ = {};
   Error last_failure_ = {};
 

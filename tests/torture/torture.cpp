@@ -39,7 +39,8 @@ struct Options {
   bool without_syncs = false;
 };
 
-constexpr int kStartsMax = 5;  ///< each on other ports, because one may be in use
+/// A port may be in use, and a run without syncs may get stuck before it shows a lost write.
+constexpr int kStartsMax = 5;
 
 /// A problem that a run has found.
 struct Finding {
