@@ -108,7 +108,7 @@ std::uint64_t CallForwarder::keep(Requests requests) {
 }
 
 void CallForwarder::ask_read_index(Requests reads, Term term) {
-  const Duration limit = reads.front().deadline - runtime_->now();
+  const Duration limit = std::max(reads.front().deadline - runtime_->now(), kAnswerWaitMin);
   for (Request& read : reads)
     read.leader_term = term;
   ++read_indexes_;

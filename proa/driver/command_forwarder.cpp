@@ -132,7 +132,7 @@ void CommandForwarder::send_command(CommandQueue::Command command) {
                                  .kind = proposal.kind,
                                  .data = proposal.data,
                                  .extensions = proposal.extensions};
-  const Duration limit = proposal.deadline - parts_.runtime->now();
+  const Duration limit = std::max(proposal.deadline - parts_.runtime->now(), kAnswerWaitMin);
   const bool wants_response = std::holds_alternative<Promise<Applied>>(proposal.waiter);
   Sent sent{.command = std::move(command), .after = end_of_leader_, .leader = shared_leader_};
   if (parts_.leader_responds && wants_response) {

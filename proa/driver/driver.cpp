@@ -241,8 +241,11 @@ void Driver::measure_turn() {
 /// write blocks nothing and begins first. A leader's callers wait for committed entries to be
 /// applied; of a follower, the leader waits for the write.
 void Driver::carry_out(core::Effects& effects) {
-  if (forwarders_) forwarders_->commands.follow(view_, applier_.started());
+  // A leader's entries come after those of earlier callers. A follower's entries end the callers at
+  // their indexes, so the callers of these very entries are added afterwards.
+  if (forwarders_ && core_.leads()) forwarders_->commands.follow(view_, applier_.started());
   append(effects.appended);
+  if (forwarders_ && !core_.leads()) forwarders_->commands.follow(view_, applier_.started());
   if (effects.lost_leadership) on_lost_leadership(effects.cannot_apply);
   if (effects.write) {
     std::optional<EntryView> entries = log_cache_.view(effects.write->append);

@@ -48,6 +48,9 @@ class LeaderLink {
 /// The pause before a request is sent again that a leader has surely not taken.
 constexpr Duration kForwardPause = std::chrono::milliseconds{20};
 
+/// A leader has at least this time for its answer, however little is left of Config::leader_wait.
+constexpr Duration kAnswerWaitMin = std::chrono::seconds{1};
+
 /// The leader has surely not taken the request, but it or another one may take it soon.
 bool may_be_taken_later(const Error& why);
 /// The error for the caller of a request that is not sent again. `leader`: to which it was sent.
