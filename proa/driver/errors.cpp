@@ -43,7 +43,7 @@ Error hung_disk_error(const core::View& view) {
 Error other_data_error(const std::string& sign) {
   const std::string cause =
       "this server has other data than the leader, after an interrupted restore or a recovery: ";
-  return refusal(Errc::protocol_error, cause + sign + "; replace this server");
+  return refusal(Errc::corrupt, cause + sign + "; replace this server");
 }
 
 std::optional<Server> leader_of(const core::View& view) {

@@ -97,7 +97,7 @@ TEST_P(LeaderOfForwardedCalls, GivesNoReadIndexToAFollowerThatHasCommittedMore) 
   };
   run_for(1s);
   EXPECT_EQ(error_with(status(leader).commit_index), std::nullopt);
-  EXPECT_EQ(error_with(next(status(leader).commit_index)), Errc::protocol_error);
+  EXPECT_EQ(error_with(next(status(leader).commit_index)), Errc::corrupt);
 }
 
 // The bytes of an old connection arrive again.

@@ -108,6 +108,7 @@ TEST_P(Forwarding, AServerWithTheStateOfALostRestoreAnswersNoRead) {
   go_on();
   ASSERT_TRUE(*read && !**read);
   EXPECT_THAT((*read)->error().detail, HasSubstr("has other data than the leader"));
+  EXPECT_EQ((*read)->error().code, Errc::corrupt);
 
   // The cluster's log may now end after the snapshot.
   const auto command = watch(raft(first).apply(bytes_of(std::int64_t{2})));

@@ -23,7 +23,7 @@ constexpr std::uint64_t kFirstExpiryClient = std::uint64_t{1} << 63;
 Error other_data_error(const std::string& sign) {
   const std::string cause =
       "this server has other data than the leader, after an interrupted restore or a recovery: ";
-  return refusal(Errc::protocol_error, cause + sign + "; replace this server");
+  return refusal(Errc::corrupt, cause + sign + "; replace this server");
 }
 
 }  // namespace
