@@ -53,6 +53,9 @@ struct Query {
   SharedBytes pattern = {};                  ///< absent: every key matches
 };
 
+/// The time for the answer grows with the stored keys or values; kWorkMax limits it.
+bool may_take_long(const Query& query);
+
 /// For another server.
 SharedBytes encode_query(const Query& query);
 /// Errors: unsupported_protocol, a newer version sent it; corrupt. Keys point into `bytes`.

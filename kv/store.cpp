@@ -49,6 +49,7 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
       Reply reply = apply_one(state, batch[position]);
       if (responses.wanted(position)) responses.set(position, std::move(reply));
     }
+    update_figures(state.table);
     return state.failure;
   });
   if (failure && stopped_) std::exchange(stopped_, {})(*std::move(failure));
@@ -87,7 +88,10 @@ Result<std::unique_ptr<Fsm::Snapshot>> Store::snapshot() {
 Result<void> Store::restore(ByteSource& source) {
   PROA_TRY(StoredState stored, read_snapshot(source));
   State old = {.table = std::move(stored.table), .time = stored.log_time};
-  state_.with([&](State& state) { std::swap(state, old); });
+  state_.with([&](State& state) {
+    std::swap(state, old);
+    update_figures(state.table);
+  });
   return {};  // frees the old table outside the lock
 }
 
@@ -100,33 +104,38 @@ Reply Store::answer(const Query& query) const {
 }
 
 std::optional<Reply> Store::answer(const Query& query, WallTime now) const {
-  return state_.with([&](const State& state) -> std::optional<Reply> {
-    if (state.failure) return query_failed(*state.failure);
-    TableReader reader{state.table, state.log_time(), unix_time(now), ++state.answers};
-    StepReply reply = reader.answer(query);
-    if (reader.needs_entry()) return std::nullopt;
-    return reply_of(std::move(reply));
+  return read([&](Reader reader) { return reader.answer(query, now); });
+}
+
+std::optional<Reply> Store::Reader::answer(const Query& query, WallTime now) {
+  if (state_.failure) return query_failed(*state_.failure);
+  TableReader reader{state_.table, state_.log_time(), unix_time(now), ++state_.answers};
+  StepReply reply = reader.answer(query);
+  work_ += kWorkMax - reader.work_left();
+  if (reader.needs_entry()) return std::nullopt;
+  return reply_of(std::move(reply));
+}
+
+void Store::update_figures(const Table& table) {
+  figures_.with([&](Figures& figures) {
+    figures = {.keys = table.size(),
+               .expiring_keys = table.expiring(),
+               .expired_keys = table.expired(),
+               .bytes = table.bytes(),
+               .next_deadline = table.next_deadline()};
   });
 }
 
-std::uint64_t Store::key_count() const {
-  return state_.with([](const State& state) { return state.table.size(); });
-}
+std::uint64_t Store::key_count() const { return figures_.copy().keys; }
 
-std::uint64_t Store::expiring_key_count() const {
-  return state_.with([](const State& state) { return state.table.expiring(); });
-}
+std::uint64_t Store::expiring_key_count() const { return figures_.copy().expiring_keys; }
 
-std::uint64_t Store::expired_key_count() const {
-  return state_.with([](const State& state) { return state.table.expired(); });
-}
+std::uint64_t Store::expired_key_count() const { return figures_.copy().expired_keys; }
 
-std::uint64_t Store::bytes() const {
-  return state_.with([](const State& state) { return state.table.bytes(); });
-}
+std::uint64_t Store::bytes() const { return figures_.copy().bytes; }
 
 std::optional<WallTime> Store::next_deadline() const {
-  const UnixTime next = state_.with([](const State& state) { return state.table.next_deadline(); });
+  const UnixTime next = figures_.copy().next_deadline;
   if (next == UnixTime{}) return std::nullopt;
   return wall_time(next);
 }

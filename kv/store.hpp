@@ -26,9 +26,27 @@ namespace proa::kv {
 /// since the first command of encoding version 2. It never goes back. A key whose deadline is at or
 /// before it is absent for every command and query.
 ///
-/// Threads: as Fsm; all const functions: any.
+/// Threads: as Fsm; all const functions: any. answer, read and failure wait while a batch is
+/// applied or another thread reads, which may take seconds.
 class Store final : public Fsm {
+  struct State;
+
  public:
+  /// Answers queries from one state of the store.
+  class Reader {
+   public:
+    /// As Store::answer.
+    std::optional<Reply> answer(const Query& query, WallTime now);
+    std::size_t work() const { return work_; }  ///< of all answers so far, see kWorkMax
+
+   private:
+    friend Store;
+    explicit Reader(const State& state) : state_(state) {}
+
+    const State& state_;
+    std::size_t work_ = 0;
+  };
+
   Store() = default;
   /// `stopped` runs once, inside apply, with failure(). The server must then stop.
   explicit Store(Fn<void(Error)> stopped) : stopped_(std::move(stopped)) {}
@@ -44,6 +62,19 @@ class Store final : public Fsm {
   /// expired by `now`, but not yet in the log; or a key to watch is absent, and the store does not
   /// yet remember deletions. Then append an ExpireCommand, which changes both, and ask again.
   std::optional<Reply> answer(const Query& query, WallTime now) const;
+  /// Returns `use(Reader)`. It must not call the store.
+  template <class Use>
+  auto read(const Use& use) const {
+    return state_.with([&](const State& state) { return use(Reader{state}); });
+  }
+  /// The same, or std::nullopt instead of waiting.
+  template <class Use>
+  auto try_read(const Use& use) const {
+    return state_.try_with([&](const State& state) { return use(Reader{state}); });
+  }
+
+  // These figures are those after the last batch that was applied completely.
+
   /// With keys that have expired and are not removed yet.
   std::uint64_t key_count() const;
   std::uint64_t expiring_key_count() const;  ///< keys that have a deadline
@@ -55,6 +86,7 @@ class Store final : public Fsm {
   /// freed. When it is due by its clock, the leader appends an ExpireCommand; more may be needed,
   /// since each entry removes a limited number of keys.
   std::optional<WallTime> next_deadline() const;
+
   std::optional<Error> failure() const;
 
  private:
@@ -66,9 +98,18 @@ class Store final : public Fsm {
 
     UnixTime log_time() const { return time.value_or(UnixTime{}); }
   };
+  struct Figures {
+    std::uint64_t keys = 0;
+    std::uint64_t expiring_keys = 0;
+    std::uint64_t expired_keys = 0;
+    std::uint64_t bytes = 0;
+    UnixTime next_deadline = {};
+  };
   static Reply apply_one(State& state, const Committed& entry);
+  void update_figures(const Table& table);
 
   Guarded<State> state_;
+  Guarded<Figures> figures_;
   Fn<void(Error)> stopped_ = {};
 };
 

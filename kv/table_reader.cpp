@@ -28,6 +28,22 @@ Refusal too_much_work() {
       "transactions"};
 }
 
+bool may_take_long(const Query& query) {
+  switch (query.kind) {
+    case QueryKind::common_text:
+    case QueryKind::common_length:
+    case QueryKind::common_ranges:
+    case QueryKind::common_ranges_with_sizes:
+    case QueryKind::scan:
+    case QueryKind::matching:
+    case QueryKind::random_key:
+    case QueryKind::dump:
+      return true;
+    default:
+      return false;
+  }
+}
+
 bool TableReader::take_work(std::size_t amount) {
   work_left_ -= std::min(work_left_, amount);
   return work_left_ > 0;

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <mutex>
+#include <optional>
+#include <type_traits>
 #include <utility>
 
 namespace proa {
@@ -21,6 +23,13 @@ class Guarded {
   template <class F>
   decltype(auto) with(F&& use) const {
     const std::lock_guard lock(mutex_);
+    return std::forward<F>(use)(std::as_const(value_));
+  }
+  /// Does not wait. std::nullopt: another thread may use the value.
+  template <class F>
+  std::optional<std::invoke_result_t<F, const T&>> try_with(F&& use) const {
+    const std::unique_lock lock(mutex_, std::try_to_lock);
+    if (!lock.owns_lock()) return std::nullopt;
     return std::forward<F>(use)(std::as_const(value_));
   }
 

@@ -13,6 +13,7 @@
 #include "server/replica/forwarded_messages.hpp"
 #include "server/replica/read_index_batcher.hpp"
 #include "server/replica/replica.hpp"
+#include "server/replica/store_answers.hpp"
 
 namespace proa::server {
 
@@ -59,6 +60,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
     Instant deadline = {};
     std::optional<WallTime> time = {};  ///< of the leader, once the reads wait for an ExpireCommand
     std::optional<Term> term = {};      ///< of the leader, if the log has no entry of it yet
+    std::size_t copied_bytes = 0;       ///< see Answers
   };
   explicit RaftReplica(RaftReplicaParts parts) : parts_(std::move(parts)) {}
   void start();
@@ -78,10 +80,13 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void read_through_leader(PendingReads reads);
   void read_once_applied(LogIndex index, WallTime now, PendingReads reads);
   void answer_from_store(PendingReads reads, WallTime now);
+  void pass_on(Answers answers, PendingReads reads, WallTime now);
+  template <class Use, class Done>
+  void read_store(bool may_take_long, Use use, Done done);
   void read_once_expired(PendingReads reads);
   void request_read_index(ReadIndexBatcher::Done done);
   void on_forwarded_read(const SharedBytes& body, CallRespond respond);
-  SharedBytes answer_forwarded(LogIndex index, const ForwardedRead& read) const;
+  void answer_forwarded(LogIndex index, ForwardedRead read, CallRespond respond);
 
   RaftReplicaParts parts_;
   Status status_ = {};  ///< as of the last event of the node

@@ -12,11 +12,6 @@ namespace {
 
 constexpr Duration kLeaderLimit = std::chrono::seconds{3};  // for the answer to one question
 constexpr Duration kRetryPause = std::chrono::milliseconds{20};
-/// The leader sends at most this much in replies to a forwarded read. Beyond it, the follower waits
-/// until it has applied the read index and answers from its own store.
-constexpr std::size_t kForwardedRepliesBytesMax = std::size_t{1} << 20;
-/// Of the replies to reads of one batch that have Read::give_back; the last reply may exceed it.
-constexpr std::size_t kCopiedRepliesBytesMax = std::size_t{1} << 20;
 /// For Write::client of ExpireCommands: each has a number of its own, so none waits for others.
 constexpr std::uint64_t kFirstExpiryClient = std::uint64_t{1} << 63;
 
@@ -71,25 +66,49 @@ void RaftReplica::read_once_applied(LogIndex index, WallTime now, PendingReads r
       });
 }
 
+/// Gives `done` the result of `use(kv::Store::Reader)`. The loop sends the heartbeats, so it waits
+/// neither for a long query nor for a batch that is applied: then the fsm lane reads.
+template <class Use, class Done>
+void RaftReplica::read_store(bool may_take_long, Use use, Done done) {
+  if (!may_take_long) {
+    if (auto result = parts_.store->try_read(use)) return done(*std::move(result));
+  }
+  auto query = [store = parts_.store, use = std::move(use)] { return store->read(use); };
+  raft().read(ReadLevel::stale, std::move(query)).then(std::move(done));
+}
+
 void RaftReplica::answer_from_store(PendingReads reads, WallTime now) {
   // The log has reached the time of the first attempt. By a later time further keys may have
   // expired, and so on without end. Both times lie between the request and its reply.
   if (reads.time && kv::unix_time(*reads.time) < kv::unix_time(now)) now = *reads.time;
+  const bool may_take_long = std::ranges::any_of(reads.batch, kv::may_take_long, &Read::query);
+  const auto shared = std::make_shared<PendingReads>(std::move(reads));
+  read_store(
+      may_take_long,
+      [shared, now](kv::Store::Reader reader) {
+        return answer_some(reader, shared->batch, now, shared->copied_bytes);
+      },
+      [weak = weak_from_this(), shared, now](Result<Answers> answers) {
+        // After an error the lane may still read the queries, so they stay where they are.
+        if (!answers) return fail_all(shared->batch, answers.error());
+        const auto self = weak.lock();
+        if (self == nullptr) return fail_all(shared->batch, stopped_error());
+        self->pass_on(*std::move(answers), std::move(*shared), now);
+      });
+}
+
+void RaftReplica::pass_on(Answers answers, PendingReads reads, WallTime now) {
   auto next = reads.batch.begin();
-  std::size_t copied_bytes = 0;
-  for (; next != reads.batch.end(); ++next) {
-    if (next->give_back && copied_bytes >= kCopiedRepliesBytesMax) {
-      auto give_back = std::exchange(next->give_back, {});
-      reads.batch.erase(reads.batch.begin(), next);
-      return give_back(std::move(reads.batch));
-    }
-    std::optional<kv::Reply> reply = parts_.store->answer(next->query, now);
-    if (!reply) break;
-    if (next->give_back) copied_bytes += kv::encoded_bytes(*reply);
-    next->done(*std::move(reply));
-  }
+  for (kv::Reply& reply : answers.replies)
+    (next++)->done(std::move(reply));
   reads.batch.erase(reads.batch.begin(), next);
+  reads.copied_bytes = answers.copied_bytes;
   if (reads.batch.empty()) return;
+  if (answers.rest == Answers::Rest::next_step) return answer_from_store(std::move(reads), now);
+  if (answers.rest == Answers::Rest::room) {
+    auto give_back = std::exchange(reads.batch.front().give_back, {});
+    return give_back(std::move(reads.batch));
+  }
   if (reads.time && parts_.runtime->now() >= reads.deadline) {
     return fail_all(reads.batch, refusal(Errc::deadline,
                                          "the time of the log stays behind the clock of the "
@@ -157,26 +176,25 @@ void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond
       return respond(fail(other_data_error("it has applied index " + to_string(read.applied) +
                                            " of " + to_string(*index))));
     }
-    respond(self->answer_forwarded(*index, read));
+    self->answer_forwarded(*index, std::move(read), std::move(respond));
   });
 }
 
 // A follower learns only from the next AppendEntries that its last entries are committed. The
 // leader sends the replies along, so that the follower need not wait for that.
-SharedBytes RaftReplica::answer_forwarded(LogIndex index, const ForwardedRead& read) const {
+void RaftReplica::answer_forwarded(LogIndex index, ForwardedRead read, CallRespond respond) {
   const WallTime now = parts_.runtime->wall_clock();
-  const ForwardedAnswer without_replies{.index = index, .now = now};
-  if (index <= read.applied) return encode(without_replies);
-  std::vector<kv::Reply> replies;
-  std::size_t bytes = 0;
-  for (const kv::Query& query : read.queries) {
-    std::optional<kv::Reply> reply = parts_.store->answer(query, now);
-    if (!reply) return encode(without_replies);  // the log has to say first that a key has expired
-    bytes += kv::encoded_bytes(*reply);
-    if (bytes > kForwardedRepliesBytesMax) return encode(without_replies);
-    replies.push_back(*std::move(reply));
-  }
-  return encode(ForwardedAnswer{.index = index, .replies = std::move(replies), .now = now});
+  if (index <= read.applied) return respond(encode(ForwardedAnswer{.index = index, .now = now}));
+  const bool may_take_long = std::ranges::any_of(read.queries, kv::may_take_long);
+  read_store(
+      may_take_long,
+      [index, now, queries = std::move(read.queries)](kv::Store::Reader reader) {
+        return ForwardedAnswer{
+            .index = index, .replies = answer_all(reader, queries, now), .now = now};
+      },
+      [respond = std::move(respond)](Result<ForwardedAnswer> answer) mutable {
+        answer ? respond(encode(*answer)) : respond(fail(std::move(answer).error()));
+      });
 }
 
 // ---- On a follower ----

@@ -104,5 +104,25 @@ TEST_F(StoreThreads, SnapshotsAreConsistentWhileCommandsAreApplied) {
   EXPECT_EQ(snapshots_, kCommands / kCommandsPerSnapshot);
 }
 
+// The loop of a server asks for these, and a batch may take seconds.
+TEST(StoreInABatch, GivesItsFiguresAndRefusesATriedRead) {
+  struct Asking final : Responses {
+    bool wanted(std::size_t) const override { return true; }
+    void set(std::size_t, std::any) override {
+      std::thread{[this] {
+        EXPECT_EQ(store.key_count(), 1U);
+        EXPECT_EQ(store.next_deadline(), std::nullopt);
+        EXPECT_EQ(store.try_read([](Store::Reader) { return 1; }), std::nullopt);
+      }}.join();
+    }
+    Store store;
+  } asking;
+  apply(asking.store, SetCommand{.key = view_of("a")});
+  const SharedBytes command = encode_command(SetCommand{.key = view_of("b")});
+  const Committed entry{.index = LogIndex{2}, .command = command};
+  asking.store.apply({&entry, 1}, asking);
+  EXPECT_EQ(asking.store.key_count(), 2U);
+}
+
 }  // namespace
 }  // namespace proa::kv

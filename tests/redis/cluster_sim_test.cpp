@@ -71,6 +71,28 @@ TEST_F(RedisCluster, AWriteThroughAFollowerIsReadThroughAnother) {
   EXPECT_EQ(ask(leader(), {"GET", "k"}), bulk("vw"));
 }
 
+TEST_F(RedisCluster, ReadsThatMayTakeLongAreAnsweredOnTheLaneOfTheStateMachine) {
+  const std::string text(599, 'x');
+  for (const std::size_t server : {leader(), follower()}) {
+    ASSERT_EQ(ask(server, {"SET", "k", text}), kOk);
+    std::vector<SimClient::Arguments> pipeline(10, {"LCS", "k", "k", "LEN"});
+    pipeline.push_back({"KEYS", "*"});
+    pipeline.push_back({"GET", "k"});
+    ASSERT_TRUE(cluster.run_for(100ms));
+    cluster.runtime(server)->block_lane_until(Lane::fsm, cluster.scheduler().now() + 150ms);
+    std::vector<ClientReply> replies;
+    client.ask_all(cluster.client_address(server), pipeline, 20s,
+                   [&](std::optional<ClientReply> reply) { replies.push_back(reply.value()); });
+    ASSERT_TRUE(cluster.run_for(100ms));
+    EXPECT_TRUE(replies.empty());
+    ASSERT_TRUE(cluster.run_for(200ms));
+    ASSERT_EQ(replies.size(), 12U);
+    EXPECT_EQ(replies[9].text, "599");
+    EXPECT_EQ(replies[10].elements, std::vector{bulk("k")});
+    EXPECT_EQ(replies[11], bulk(text));
+  }
+}
+
 TEST_F(RedisCluster, AFollowerReturnsTheErrorsOfTheStore) {
   EXPECT_EQ(ask(follower(), {"SET", "k", "v"}), kOk);
   EXPECT_EQ(ask(follower(), {"INCR", "k"}),
