@@ -78,7 +78,7 @@ void ClientConnection::handle_requests() {
 bool ClientConnection::has_room() const {
   const RedisServerOptions& options = session_.server->options;
   return !is_finishing_ && replies_.size() < options.commands_in_flight_max &&
-         replies_.request_bytes() < options.bytes_in_flight_max &&
+         replies_.request_bytes() + replies_.padding_bytes() < options.bytes_in_flight_max &&
          outbox_.bytes() + replies_.reply_bytes() < options.unsent_bytes_max;
 }
 
@@ -248,18 +248,26 @@ bool ClientConnection::add_to_batch(DataRequest request) {
                       : in_flight(Route::write) > 0 ? Route::logged_read
                                                     : Route::read;
   ExpectedReply expected = expected_reply();
-  const bool is_shared = route == Route::read && shares_values(std::get<kv::Query>(request));
-  expected.shares_values = is_shared;
-  ReplyDone done = await_reply(route, std::move(expected));
   if (route == Route::read) {
-    reads_.push_back({.query = std::move(std::get<kv::Query>(request)), .done = std::move(done)});
+    const bool is_shared = shares_values(std::get<kv::Query>(request));
+    expected.shares_values = is_shared;
+    reads_.push_back({.query = std::move(std::get<kv::Query>(request)),
+                      .done = await_reply(route, std::move(expected))});
     if (!is_shared) allow_giving_back(reads_.back());
     return true;
   }
   const SharedBytes entry = command != nullptr ? kv::encode_command(*command)
                                                : encode_as_command(std::get<kv::Query>(request));
-  writes_.push_back({.command = entry, .done = std::move(done), .client = session_.id});
+  expected.padding_bytes = padding_of(request);
+  add_write(entry, route, std::move(expected));
   return true;
+}
+
+void ClientConnection::add_write(const SharedBytes& entry, Route route, ExpectedReply expected) {
+  // The entry has the value of a compressed dump.
+  expected.request_bytes = std::max(expected.request_bytes, entry.size());
+  writes_.push_back(
+      {.command = entry, .done = await_reply(route, std::move(expected)), .client = session_.id});
 }
 
 void ClientConnection::allow_giving_back(Read& read) {

@@ -13,6 +13,30 @@ using ::testing::Not;
 
 struct ClientConnectionTest : RedisServerTest {};
 
+/// RESTORE of one letter and so many copies of 264 bytes, which take 3 bytes each in the dump.
+std::string restore_compressed(std::uint32_t copies) {
+  std::string dump{"\0\xC3", 2};
+  for (const std::uint32_t length : {2 + 3 * copies, 1 + 264 * copies}) {
+    dump += '\x80';
+    for (int shift = 24; shift >= 0; shift -= 8)
+      dump += static_cast<char>(length >> shift);
+  }
+  dump.append("\0x", 2);
+  for (std::uint32_t copy = 0; copy < copies; ++copy)
+    dump.append("\xE0\xFF\0", 3);
+  dump.append("\x0A\0", 2);
+  std::uint64_t crc = 0;
+  for (const char byte : dump) {
+    crc ^= static_cast<std::uint8_t>(byte);
+    for (int bit = 0; bit < 8; ++bit)
+      crc = (crc >> 1) ^ (crc % 2 == 1 ? 0x95AC9329AC4BC9B5U : 0);
+  }
+  for (int shift = 0; shift < 64; shift += 8)
+    dump += static_cast<char>(crc >> shift);
+  return "*4\r\n$7\r\nRESTORE\r\n$1\r\nk\r\n$1\r\n0\r\n$" + std::to_string(dump.size()) + "\r\n" +
+         dump + "\r\n";
+}
+
 TEST_F(ClientConnectionTest, PipelinedWritesGoToTheReplicaTogether) {
   start();
   Client& client = connect();
@@ -152,6 +176,38 @@ TEST_F(ClientConnectionTest, AcceptsNoMoreCommandsThanTheLimit) {
   answer();
   answer();
   EXPECT_EQ(take_received(client), ":1\r\n:2\r\n:3\r\n:4\r\n:5\r\n:6\r\n:7\r\n:8\r\n:9\r\n:10\r\n");
+}
+
+TEST_F(ClientConnectionTest, CountsTheZerosThatSetrangeMayAdd) {
+  start({.bytes_in_flight_max = 10000, .memory_max = 20000});
+  Client& client = connect();
+  for (int key = 0; key < 10; ++key)
+    client.to_send += "SETRANGE " + std::to_string(key) + " 6000 x\r\n";
+  settle();
+  EXPECT_EQ(replica->writes.size(), 2U);
+  for (int round = 0; round < 5; ++round)
+    answer();
+  EXPECT_EQ(replica->store.key_count(), 4U);
+  EXPECT_THAT(take_received(client), HasSubstr("-OOM"));
+}
+
+TEST_F(ClientConnectionTest, CountsACompressedDumpByItsValue) {
+  start({.bytes_in_flight_max = 10000});
+  Client& client = connect();
+  const std::string request = restore_compressed(25);
+  send(client, request + request + request);
+  EXPECT_EQ(replica->writes.size(), 2U);
+}
+
+TEST_F(ClientConnectionTest, RefusesATransactionWhoseDumpsExpandBeyondAnEntry) {
+  start();
+  Client& client = connect();
+  const std::string request = restore_compressed(100'000);
+  client.to_send = "MULTI\r\n" + request + request + request + "EXEC\r\nPING\r\n";
+  for (int round = 0; round < 1000 && !client.received.ends_with("+PONG\r\n"); ++round)
+    settle();
+  EXPECT_THAT(take_received(client), HasSubstr("-ERR the values that the transaction restores"));
+  EXPECT_THAT(replica->writes, IsEmpty());
 }
 
 TEST_F(ClientConnectionTest, CountsRepliesThatWaitForAnEarlierOne) {

@@ -20,6 +20,14 @@ struct ClientConnection::Watching {
 
 namespace {
 
+/// Raft takes no larger entry. A compressed dump may be 88 times as short as its value.
+constexpr std::size_t kRestoredBytesMax = std::size_t{64} << 20;
+
+std::size_t restored_bytes_of(const DataRequest& request) {
+  const auto* const restore = std::get_if<kv::RestoreCommand>(std::get_if<kv::Command>(&request));
+  return restore == nullptr ? 0 : restore->value.size();
+}
+
 /// The step points into the request.
 kv::Step step_of(const DataRequest& request) {
   if (const auto* const query = std::get_if<kv::Query>(&request)) return kv::step_of(*query);
@@ -111,6 +119,8 @@ bool ClientConnection::execute_transaction() {
   if (has_local && unanswered() > 0) return wait_for(Wait::replies);
   runs_alone_ = has_local;
 
+  ExpectedReply expected = expected_reply();
+  std::size_t restored_bytes = 0;
   kv::TransactionCommand command;
   std::vector<DataRequest> requests;
   requests.reserve(commands.size());
@@ -123,12 +133,19 @@ bool ClientConnection::execute_transaction() {
     } else {
       command.steps.push_back(step_of(request));
     }
+    expected.padding_bytes += padding_of(request);
+    restored_bytes += restored_bytes_of(request);
+    if (restored_bytes > kRestoredBytesMax) {
+      end_transaction();
+      reply_error("ERR the values that the transaction restores have more than " +
+                  std::to_string(kRestoredBytesMax) + " bytes; use several transactions");
+      return true;
+    }
   }
   for (const WatchedByClient& one : session_.watched)
     command.watched.push_back({.key = one.key, .version = one.version});
 
   const bool needs_log = !command.steps.empty() || !command.watched.empty();
-  ExpectedReply expected = expected_reply();
   expected.request_bytes += session_.transaction->bytes;
   const SharedBytes entry = needs_log ? kv::encode_command(command) : SharedBytes{};
   // If the log has all replies, the commands are not needed any more.
@@ -136,9 +153,7 @@ bool ClientConnection::execute_transaction() {
   expected.transaction = std::make_unique<Transaction>(std::move(*session_.transaction));
   end_transaction();
   if (needs_log) {
-    writes_.push_back({.command = entry,
-                       .done = await_reply(Route::write, std::move(expected)),
-                       .client = session_.id});
+    add_write(entry, Route::write, std::move(expected));
   } else {
     kv::Reply none = kv::Replies{};
     reply_to_transaction(expected, none);

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <algorithm>
 #include <span>
 #include <string_view>
 #include <variant>
 
 #include "kv/command.hpp"
+#include "kv/limits.hpp"
 #include "kv/query.hpp"
 #include "kv/reply.hpp"
 
@@ -14,6 +16,12 @@ using Arguments = std::span<const SharedBytes>;  ///< the first is the command's
 
 /// A write, a read, or the reason for a refusal.
 using DataRequest = std::variant<kv::Command, kv::Query, kv::Refusal>;
+
+/// The zeros that SETRANGE may put before its offset. They need memory, but are not in the request.
+inline std::size_t padding_of(const DataRequest& request) {
+  const auto* const range = std::get_if<kv::SetRangeCommand>(std::get_if<kv::Command>(&request));
+  return range == nullptr ? 0 : std::min<std::uint64_t>(range->offset, kv::kValueBytesMax);
+}
 
 // For requests with the right number of arguments (CommandSpec::arity). The commands point into the
 // arguments.

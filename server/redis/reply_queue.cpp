@@ -66,6 +66,7 @@ struct Encoder {
 
 std::uint64_t ReplyQueue::add(ExpectedReply expected) {
   request_bytes_ += expected.request_bytes;
+  padding_bytes_ += expected.padding_bytes;
   replies_.push_back(std::move(expected));
   return first_ + replies_.size() - 1;
 }
@@ -101,6 +102,7 @@ void ReplyQueue::drop_known() {
 
 void ReplyQueue::pop() {
   request_bytes_ -= replies_.front().request_bytes;
+  padding_bytes_ -= replies_.front().padding_bytes;
   reply_bytes_ -= replies_.front().reply_bytes;
   replies_.pop_front();
   progress_ = {};

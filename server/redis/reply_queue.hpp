@@ -28,9 +28,10 @@ struct ExpectedReply {
   /// When the request was sent; HELLO may have changed it since.
   resp::Protocol protocol = resp::Protocol::resp2;
   std::size_t request_bytes = 0;
-  bool is_silent = false;       ///< it is not sent
-  bool shares_values = false;   ///< with the store, so it needs no memory for them
-  std::size_t reply_bytes = 0;  ///< see ReplyQueue::count()
+  std::size_t padding_bytes = 0;  ///< see padding_of()
+  bool is_silent = false;         ///< it is not sent
+  bool shares_values = false;     ///< with the store, so it needs no memory for them
+  std::size_t reply_bytes = 0;    ///< see ReplyQueue::count()
   std::unique_ptr<Transaction> transaction = {};  ///< of EXEC
 };
 
@@ -52,6 +53,7 @@ class ReplyQueue {
   std::size_t size() const { return replies_.size(); }
   bool is_next_known() const;
   std::size_t request_bytes() const { return request_bytes_; }  ///< of all requests in the queue
+  std::size_t padding_bytes() const { return padding_bytes_; }
   std::size_t reply_bytes() const { return reply_bytes_; }
 
  private:
@@ -61,6 +63,7 @@ class ReplyQueue {
   std::uint64_t first_ = 0;      ///< number of replies_.front()
   ReplyProgress progress_ = {};  ///< of replies_.front()
   std::size_t request_bytes_ = 0;
+  std::size_t padding_bytes_ = 0;
   std::size_t reply_bytes_ = 0;
 };
 
