@@ -143,7 +143,8 @@ void Consensus::lack_entries_for(Progress& peer) {
 /// its log; the driver takes a new one if necessary. Only a peer that is known to run Go waits for
 /// that: the commits that it waits for may need it.
 void Consensus::send_snapshot(const Leader& leader, Progress& peer) {
-  if (leader.restoring) return;  // the state machine may refuse the newest one
+  if (leader.restoring) return;     // the state machine may refuse the newest one
+  if (peer.is_unreachable) return;  // each attempt would read the whole snapshot to check it
   LogIndex end_min = previous(log_.first_index());
   const bool can_end_after_its_log = peer.last_log < commit_index_;
   if (peer.runs_go() && !can_end_after_its_log) return;

@@ -406,6 +406,22 @@ TEST(SendSnapshot, IsRepeatedAfterAPauseIfItFails) {
   EXPECT_TRUE(server.take_effects().snapshots_now.empty());
 }
 
+TEST(SendSnapshot, WaitsUntilThePeerAnswersHeartbeatsAgain) {
+  std::vector<Sent> probes;
+  Consensus server = compacted_leader(probes);
+  server.step(late(), rejected(b, probes[0], 2));
+  const Sent what{
+      .term = {2}, .last = {5}, .generation = server.take_effects().snapshots_now.at(0).generation};
+  server.step(late(), RequestFailed{.to = b, .what = what});
+  const Sent sent_heartbeat{.term = {2}, .kind = SentKind::heartbeat};
+  server.step(late(), RequestFailed{.to = b, .what = sent_heartbeat});
+  server.step(late() + 250ms, DeadlineReached{});
+  EXPECT_TRUE(server.take_effects().snapshots_now.empty());
+  const AppendEntriesReply reply{.term = {2}, .success = true};
+  server.step(late() + 250ms, replied(b, reply, sent_heartbeat));
+  EXPECT_EQ(server.take_effects().snapshots_now.size(), 1U);
+}
+
 TEST(SendSnapshot, FollowsWhenTheDriverDoesNotFindTheEntries) {
   Consensus server{t0, trailing(10), log_of({1, 1, 1, 1, 1, 1}, {5}, {1})};
   server.take_effects();
