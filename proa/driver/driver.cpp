@@ -250,7 +250,7 @@ void Driver::carry_out(core::Effects& effects) {
   if (effects.write) {
     std::optional<EntryView> entries = log_cache_.view(effects.write->append);
     PROA_ASSERT(entries.has_value());
-    snapshot_taker_.on_appended(entries->encoded_bytes());
+    snapshot_taker_.on_appended(kWriteBytesMin + entries->encoded_bytes());
     writer_.add(*std::move(effects.write), *std::move(entries), core_.leads());
   }
   writer_.start_if_large();

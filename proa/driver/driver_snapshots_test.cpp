@@ -191,17 +191,9 @@ TEST_F(DriverSnapshots, AreTakenWhenTheLogHasGrownByTheThreshold) {
   config.snapshot_interval = 10ms;
   config.snapshot_threshold = 2;
   config.trailing_logs = 0;
-  EXPECT_EQ(inbox->push(ReloadCall{config}), Inbox::Pushed::wake_loop);
-  runtime->loop().post([this] { driver->take_calls(); });
-  for (Duration waited{}; waited < 240s && stored() == 0;
-       waited += 1s) {  // the first timer has the interval from before the reload
-    run_for(1s);
-    while (!transport->peers["b"]->control.empty())
-      answer("b", Channel::control, AppendEntriesReply{.term = {2}, .success = true}), settle();
-    while (!transport->peers["b"]->append.empty())
-      accept_append("b"), settle();
-  }
-  EXPECT_EQ(stored(), 1U);
+  reload(config);
+  run_for(30ms);
+  EXPECT_EQ(stored(), 1U) << "without a wait for the interval from before the reload";
 }
 
 // Paper §7.

@@ -12,8 +12,6 @@ namespace {
 constexpr std::size_t kJoinedBytesMax = std::size_t{8} << 20;
 /// The store prepares segments at the latest after this many written bytes.
 constexpr std::size_t kPrepareEvery = std::size_t{1} << 20;
-/// Even a small write takes a whole block of the disk.
-constexpr std::size_t kWriteBytesMin = 4096;
 
 }  // namespace
 

@@ -14,6 +14,9 @@
 
 namespace proa::driver {
 
+/// Even a small write takes a whole block of the disk.
+constexpr std::size_t kWriteBytesMin = 4096;
+
 struct DiskParts {
   std::shared_ptr<Runtime> runtime = {};
   std::shared_ptr<LogStore> logs = {};

@@ -100,7 +100,13 @@ SnapshotTaker::SnapshotTaker(SnapshotTakerParts parts, Surroundings around,
         check_log_size();
       }) {}
 
-/// A reloaded interval applies from the next time on.
+/// A longer interval applies from the next check on.
+void SnapshotTaker::reload(const ReloadableConfig& config) {
+  const bool is_shorter = config.snapshot_interval < config_.snapshot_interval;
+  config_ = config;
+  if (is_shorter) arm();
+}
+
 void SnapshotTaker::arm() {
   timer_.arm(parts_.runtime->now() + random_.timeout(config_.snapshot_interval));
 }

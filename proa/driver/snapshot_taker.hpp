@@ -57,7 +57,7 @@ class SnapshotTaker {
                 Fn<SnapshotPoint()> current_point);
 
   void start() { arm(); }
-  void reload(const ReloadableConfig& config) { config_ = config; }
+  void reload(const ReloadableConfig& config);
   /// Errors: nothing_new_to_snapshot, busy, those of Fsm::snapshot and Snapshot::write_to.
   void take(Promise<SnapshotMeta> promise);
   /// No stored snapshot can be sent to a peer: takes another one even if nothing was applied since.
@@ -66,7 +66,7 @@ class SnapshotTaker {
   /// Opens a stored snapshot for a caller: `id`, or the newest one if that is empty.
   void open(std::string id, Promise<OpenSnapshot> promise);
   bool busy() const { return busy_; }
-  /// The log gets so many more bytes.
+  /// The log gets at most so many more bytes.
   void on_appended(std::size_t bytes);
   /// Starts a snapshot if one is due and can start now. Once in every turn, not after stop().
   void start_next();

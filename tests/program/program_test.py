@@ -660,6 +660,14 @@ class Backup(ProgramTest):
             FailingDisk.write_until_acknowledged(cluster.client("n1"), "k", str(number) * 30_000)
         cluster.running["n1"].wait_line("is stored")
 
+    def test_the_size_of_a_log_counts_the_blocks_of_small_writes(self):
+        cluster = self.cluster(size=1, flags=["--snapshot-bytes", "1mb"])
+        cluster.start_all()
+        client = cluster.client("n1")
+        for _ in range(400):
+            FailingDisk.write_until_acknowledged(client, "k", "v")
+        cluster.running["n1"].wait_line("is stored")
+
 
 class MalformedBytes(ProgramTest):
     def test_close_their_connection_with_a_reason_and_no_other(self):
