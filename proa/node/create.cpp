@@ -143,7 +143,9 @@ Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<drive
   inner->reloadable.with([&](ReloadableConfig& config) {
     config = static_cast<const ReloadableConfig&>(parts.config);
   });
-  inner->config.command_bytes_max = command_bytes_max(parts);
+  inner->config.command_bytes_max = parts.config.command_bytes_max = command_bytes_max(parts);
+  parts.config.append_bytes_max =
+      std::min(parts.config.append_bytes_max, parts.transport->command_bytes_max());
   Result<void> started;
   Fn<void()> start = [&] {
     std::shared_ptr<LeaderCalls> leader;

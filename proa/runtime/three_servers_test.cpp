@@ -52,7 +52,8 @@ struct Member {
 
 Result<std::shared_ptr<Transport>> transport_at(const std::string& address) {
   PROA_TRY(auto runtime, make_runtime());
-  return tcp_transport(std::move(runtime), {.tcp = {.bind = address}});
+  return tcp_transport(std::move(runtime),
+                       {.tcp = {.bind = address}, .net = {.request_bytes_max = 64 << 10}});
 }
 
 Result<void> start(Member& member, const Server& self, const std::string& directory,
@@ -154,6 +155,16 @@ TEST_F(ThreeServers, KeepAcknowledgedWritesWhenTheLeaderStopsAndRestarts) {
     EXPECT_THAT(members_[number].fsm->words(), IsSupersetOf(acknowledged_)) << number;
   }
   EXPECT_EQ(acknowledged_.size(), 101U);
+}
+
+TEST_F(ThreeServers, SplitARoundIntoRequestsThatTheTransportTakes) {
+  const std::vector<SharedBytes> commands(100, bytes_of(std::string(10'000, 'x')));
+  bool is_applied = false;
+  for (int attempt = 0; attempt < 3 && !is_applied; ++attempt) {  // an election may intervene
+    auto last = std::move(members_[leader()].raft->apply_all(commands).back());
+    is_applied = std::move(last).within(std::chrono::seconds{10}).get().has_value();
+  }
+  EXPECT_TRUE(is_applied);
 }
 
 TEST_F(ThreeServers, ASecondNodeOnTheSameDirectoryIsRefused) {
