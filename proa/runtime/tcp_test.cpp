@@ -44,6 +44,18 @@ TEST(TcpConnections, HaveVanishedWhenNothingIsAcknowledgedForAMinute) {
   EXPECT_TRUE(detail::has_vanished(info));
 }
 
+TEST_F(Tcp, ForgetsEndedConnectionsAsFastAsNewOnesCome) {
+  on_loop([this] {
+    detail::VanishedPeers peers{runtime_};
+    const auto remembered = std::make_shared<int>();  // each control block has a copy
+    detail::TcpConnection connection{"client"};
+    for (int accepted = 0; accepted < 10'000; ++accepted)
+      peers.watch({&connection, [remembered](detail::TcpConnection*) {}});
+    EXPECT_LT(remembered.use_count(), 1000);
+    peers.stop();
+  });
+}
+
 // A client may send commands and close without reading the replies.
 TEST_F(Tcp, ReadsWhatHasArrivedAfterAFailedWrite) {
   connect();

@@ -39,6 +39,11 @@ bool has_vanished(const tcp_info& info) {
 }
 
 void VanishedPeers::watch(const std::shared_ptr<TcpConnection>& connection) {
+  // Connections may end faster than check_some finds them, and each weak_ptr keeps memory.
+  if (connections_.size() >= removal_at_) {
+    std::erase_if(connections_, [](const auto& known) { return known.expired(); });
+    removal_at_ = 2 * connections_.size() + kChecksMax;
+  }
   connections_.push_back(connection);
   if (!is_checking_) check_later();
 }

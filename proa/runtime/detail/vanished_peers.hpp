@@ -30,7 +30,8 @@ class VanishedPeers {
 
   std::shared_ptr<AsioRuntime> runtime_;
   std::vector<std::weak_ptr<TcpConnection>> connections_ = {};
-  std::size_t next_ = 0;  ///< the connection that is checked next
+  std::size_t next_ = 0;        ///< the connection that is checked next
+  std::size_t removal_at_ = 0;  ///< with so many connections the ended ones are removed
   TimerId timer_ = {};
   bool is_checking_ = false;
 };
