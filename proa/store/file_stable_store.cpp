@@ -95,6 +95,8 @@ Result<void> FileStableStore::settle(const Slot& first, const Slot& second) {
     PROA_TRY(write_anew(values_, sequence_));
     return files_->remove(failed_sync);
   }
+  const bool was_cut_off = slot_bytes_ < kSlotBytesMin;
+  if (was_cut_off) return write_anew(values_, sequence_);
   // After a crash this copy may be in the page cache only. It must be durable before the other copy
   // is overwritten.
   PROA_TRY(sync());

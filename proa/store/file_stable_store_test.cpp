@@ -144,6 +144,15 @@ TEST(FileStableStore, KeepsTheNewestValuesIfOneCopyIsDamaged) {
   }
 }
 
+TEST(FileStableStore, ReplacesAFileThatWasCutOff) {
+  const auto disk = new_disk();
+  ASSERT_TRUE(save(disk, "7", "n1"));
+  ASSERT_TRUE(SimFileSystem{disk}.open(kPath, OpenMode::write).value()->truncate(4096));
+  ASSERT_TRUE(save(disk, "8", std::string(3000, 'n')));
+  ASSERT_TRUE(disk->flip_bit(kPath, 45, 3));
+  EXPECT_EQ(value_of(disk, "term"), "8");
+}
+
 TEST(FileStableStore, UpdatesTheOlderCopyAfterACrashBetweenTheTwo) {
   const auto disk = new_disk();
   ASSERT_TRUE(save(disk, "7", "n1"));
