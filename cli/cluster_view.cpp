@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 #include "server/admin/identity.hpp"
 
@@ -15,10 +16,14 @@ void add_to(ClusterView& view, const server::ServerStatus& status) {
   view.commit_index = std::max(view.commit_index, status.raft.commit_index);
 }
 
-/// The status with the newest configuration.
-const server::ServerStatus& newest(const std::vector<const server::ServerStatus*>& known) {
-  return **std::ranges::max_element(known, {}, [](const server::ServerStatus* status) {
-    return status->raft.latest_configuration.index;
+/// The status with the newest configuration. That of the leader of `term` comes first: a former
+/// leader may have a later one that was never committed.
+const server::ServerStatus& newest(const std::vector<const server::ServerStatus*>& known,
+                                   Term term) {
+  return **std::ranges::max_element(known, {}, [term](const server::ServerStatus* status) {
+    const Status& raft = status->raft;
+    return std::pair{raft.role == Role::leader && raft.term == term,
+                     raft.latest_configuration.index};
   });
 }
 
@@ -85,10 +90,12 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
   std::vector<const server::ServerStatus*> known{&first};
   for (const auto& status : statuses)
     if (status) known.push_back(&*status);
-  const ConfigurationAt& configuration = newest(known).raft.latest_configuration;
-  view.configuration_index = configuration.index;
   for (const server::ServerStatus* status : known)
     add_to(view, *status);
+  const Status& source = newest(known, view.term).raft;
+  const ConfigurationAt& configuration = source.latest_configuration;
+  view.configuration_index = configuration.index;
+  view.is_changing = source.role == Role::leader && source.commit_index < configuration.index;
 
   for (const Server& server : configuration.configuration.servers) {
     MemberView member{.server = server, .unreachable = "not asked"};

@@ -27,6 +27,7 @@ struct MemberView {
 struct ClusterView {
   std::vector<MemberView> members = {};  ///< in the order of the configuration
   LogIndex configuration_index = {};
+  bool is_changing = false;           ///< a leader has not yet committed this configuration
   Term term = {};                     ///< the highest of all members
   std::optional<Server> leader = {};  ///< the member that is the leader in that term
   LogIndex commit_index = {};         ///< the highest of all members

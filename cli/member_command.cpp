@@ -119,7 +119,7 @@ Exit add_server(const ClusterOptions& options, AdminClient& client, const Server
     if (!view) return report(view.error());
     const auto member = std::ranges::find(view->members, server.id,
                                           [](const MemberView& at) { return at.server.id; });
-    if (member != view->members.end() && member->server == server) {
+    if (member != view->members.end() && member->server == server && !view->is_changing) {
       return print_done_before(options, *view, "added", server);
     }
     const Server* const earlier = earlier_at(*view, server);
@@ -163,16 +163,16 @@ Exit remove_member(const ClusterOptions& options, const std::string& name, bool 
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto server = view.find(name);
     const bool is_whole_id = name.find('#') != std::string::npos;  // an id is never used again
-    if (!server && is_whole_id && !view.members.empty())
-      return print_done_before(options, view, "removed", {.id = {name}});
-    if (!server) return report_not_found(server.error());
-    if (!force && server->suffrage == Suffrage::voter) {
-      const Exit safe = refuse_if_unsafe(view, *server, "removing " + name_of(server->id));
+    if (!server && (!is_whole_id || view.members.empty())) return report_not_found(server.error());
+    const Server gone = server ? *server : Server{.id = {name}};
+    if (!server && !view.is_changing) return print_done_before(options, view, "removed", gone);
+    if (!force && server && gone.suffrage == Suffrage::voter) {
+      const Exit safe = refuse_if_unsafe(view, gone, "removing " + name_of(gone.id));
       if (safe != Exit::ok) return safe;
     }
     const auto answer =
-        client.call_leader(CallKind::remove, body_of(view.configuration_index, server->id));
-    return print_change(options, "removed", *server, answer);
+        client.call_leader(CallKind::remove, body_of(view.configuration_index, gone.id));
+    return print_change(options, "removed", gone, answer);
   });
 }
 

@@ -226,6 +226,29 @@ class Repeated(MembershipTest):
         address = f"127.0.0.1:{cluster.member('n1').peers}"
         self.assertIn("no leader confirms", cluster.run("member", "add", address).stderr)
 
+    def test_a_change_that_a_former_leader_never_committed_is_not_done(self) -> None:
+        cluster = self.with_a_key()
+        listed = json.loads(cluster.change("member", "list", "--json").stdout)["members"]
+        slow = ("--heartbeat", "1m", "--election", "1m")
+        cluster.close()
+        cluster.start("n1", "--heartbeat", "2s", "--election", "2s").wait_line("ready")
+        for name in ("n2", "n3"):
+            cluster.start(name, *slow).wait_line("ready")
+        self.assertEqual(self.until_answered(cluster.client("n1"), "SET", "k", "w"), "OK")
+        for name in ("n2", "n3"):
+            cluster.kill(name)
+        n3 = next(member["id"] for member in listed if member["name"] == "n3")
+        self.assertNotEqual(cluster.run("member", "remove", n3, "--force").returncode, OK)
+        cluster.kill("n1")
+        cluster.start("n2").wait_line("ready")
+        cluster.start("n3", *slow).wait_line("ready")
+        self.until_answered(cluster.client("n2"), "SET", "k", "x")
+        apart = f"127.0.0.1:{free_ports(1)[0]}"  # where the leader does not look for it
+        cluster.start("n1", "--peer-listen", apart, *slow).wait_line("ready")
+        shown = subprocess.run([PROGRAM, "member", "list", "--endpoint", apart],
+                               capture_output=True, text=True, timeout=WAIT, check=True)
+        self.assertIn(n3, shown.stdout)
+
 
 class ListOfOne(MembershipTest):
     def test_the_first_server_of_a_grown_cluster_asks_for_a_longer_list_and_is_replaced_with_it(self) -> None:
