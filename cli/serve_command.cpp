@@ -168,6 +168,8 @@ void warn_of_unknown_variables(Logger& logger) {
 }
 
 Exit serve(const server::Settings& settings) {
+  if (const auto prepared = server::DataDirectory::prepare_for_log_file(settings); !prepared)
+    return report_stop(prepared.error());
   auto logger = make_reopenable_logger({.level = settings.log_level, .file = settings.log_file});
   if (!logger) return report(logger.error());
   warn_of_unknown_variables(**logger);

@@ -1,5 +1,7 @@
 #include "server/process/data_directory.hpp"
 
+#include <filesystem>
+
 #include "proa/model/damage_advice.hpp"
 #include "proa/node/bootstrap.hpp"
 #include "proa/runtime/disk_storage.hpp"
@@ -34,6 +36,18 @@ Result<std::shared_ptr<DataDirectory>> DataDirectory::open(const Settings& setti
   PROA_TRY(directory->identify(settings, new_incarnation));
   PROA_TRY(directory->read_pending());
   return directory;
+}
+
+Result<void> DataDirectory::prepare_for_log_file(const Settings& settings) {
+  if (settings.log_file.empty()) return {};
+  std::error_code unknown;  // opening the file or the directory then names the reason
+  const auto resolved = [&](const std::filesystem::path& path) {
+    return std::filesystem::weakly_canonical(std::filesystem::absolute(path, unknown), unknown);
+  };
+  const auto within = resolved(settings.log_file).lexically_relative(resolved(settings.data));
+  if (within.empty() || *within.begin() == "..") return {};
+  PROA_TRY(open_storage(make_file_system(settings.disk), settings.data, disk_storage_options()));
+  return {};
 }
 
 Result<void> DataDirectory::identify(const Settings& settings, std::uint64_t new_incarnation) {

@@ -20,6 +20,10 @@ class DataDirectory final : public BootstrapStore {
   static Result<std::shared_ptr<DataDirectory>> open(const Settings& settings,
                                                      std::uint64_t new_incarnation);
 
+  /// Makes a new directory a data directory if the log file is to be in it: open would refuse a
+  /// directory with that file alone. Errors: those of open_storage.
+  static Result<void> prepare_for_log_file(const Settings& settings);
+
   const Identity& identity() const { return identity_; }
   const Storage& storage() const { return storage_; }
   bool is_fresh() const { return is_fresh_; }  ///< it has no log, term, vote or snapshot

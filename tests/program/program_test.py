@@ -275,6 +275,13 @@ class Signals(ProgramTest):
             self.assertIsNone(cluster.running["n1"].child.poll())
         self.assertEqual(cluster.stop("n1"), OK)
 
+    def test_the_log_file_may_be_in_a_new_data_directory(self):
+        cluster = self.cluster(size=1)
+        log = cluster.member("n1").data / "proa.log"
+        cluster.start("n1", "--log-file", log).wait_line("ready")
+        self.assertEqual(cluster.stop("n1"), OK)
+        self.assertNotEqual(log.read_text(), "")
+
     def test_a_signal_ends_a_server_that_still_reads_its_files(self):
         settings = self.directory / "settings"
         os.mkfifo(settings)
