@@ -21,14 +21,15 @@ constexpr std::size_t kClientsMax = 10'000;
 constexpr std::size_t kReservedFiles = 256;
 /// Connections beyond clients_max that are told so before they are closed.
 constexpr std::size_t kRefusedMax = 32;
+/// More than all of these: a long log needs one file for each segment.
+constexpr rlim_t kFilesWanted = 65'536;
 
 /// How many clients fit into the limit on open files, which is raised as far as this process may.
 std::size_t clients_max() {
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return kClientsMax;
   if (files.rlim_cur < files.rlim_max) {
-    const rlim_t wanted = kClientsMax + kRefusedMax + kReservedFiles;
-    files.rlim_cur = std::clamp(wanted, files.rlim_cur, files.rlim_max);
+    files.rlim_cur = std::clamp(kFilesWanted, files.rlim_cur, files.rlim_max);
     ::setrlimit(RLIMIT_NOFILE, &files);
     ::getrlimit(RLIMIT_NOFILE, &files);
   }
@@ -178,7 +179,7 @@ Result<Config> ServerProcess::raft_config() const {
   config.local_id = {data_ == nullptr ? settings_.name : data_->identity().id().value};
   config.heartbeat_timeout = settings_.heartbeat;
   config.election_timeout = settings_.election;
-  config.leader_lease_timeout = std::min(config.leader_lease_timeout, settings_.heartbeat);
+  config.leader_lease_timeout = settings_.heartbeat;
   config.snapshot_threshold = settings_.snapshot_entries;
   config.snapshot_threshold_bytes = settings_.snapshot_bytes;
   config.trailing_logs = settings_.trailing;
