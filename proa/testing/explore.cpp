@@ -109,7 +109,12 @@ class Explorer {
                         return play(TapeDeck{tape}, finding.seed, limits);
                       },
                       {.attempts_max = asked_.shrink_attempts, .tell = &say}};
-    Played best = shrinker.shrink(play(TapeDeck{}, finding.seed, {}));
+    say("shrinking seed " + std::to_string(finding.seed) + ": " + finding.what);
+    Played again = play(TapeDeck{}, finding.seed, {});
+    if (rule_of(again.violation) != rule_of(finding.what)) {
+      return say("not shrunk: a second run of the seed does not break this rule");
+    }
+    Played best = shrinker.shrink(std::move(again));
     const std::string path = "proa-" + std::to_string(finding.seed) + ".tape";
     finding.at = Instant{best.simulated};
     finding.what = best.violation;

@@ -33,7 +33,8 @@ void report_assertion(const char* condition, const char* file, int line) {
                                                 " (" + file + ":" + std::to_string(line) + ")"));
 }
 
-[[noreturn]] void run_as_child(const ChildTask& task, int pipe) {
+/// An exception ends the child: it must not return into the program of its parent.
+[[noreturn]] void run_as_child(const ChildTask& task, int pipe) noexcept {
   task_of_this_child = &task;
   pipe_of_this_child = pipe;
   set_assert_hook(&report_assertion);

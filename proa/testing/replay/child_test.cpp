@@ -1,8 +1,10 @@
 #include "proa/testing/replay/child.hpp"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <csignal>
+#include <stdexcept>
 
 #include "proa/base/assert.hpp"
 
@@ -28,6 +30,15 @@ TEST(Child, ReportsAFailedAssertion) {
                                       .last_words = [](const std::string& what) { return what; }});
   ASSERT_TRUE(reported) << reported.error().detail;
   EXPECT_EQ(reported->find("assertion failed: one == 2 ("), 0U) << *reported;
+}
+
+TEST(Child, ThatThrowsIsAnError) {
+  try {
+    EXPECT_FALSE(run_in_child(
+        {.run = []() -> std::string { throw std::runtime_error{"rare"}; }, .last_words = no_text}));
+  } catch (const std::runtime_error&) {
+    ::_exit(0);  // a child that has left its task
+  }
 }
 
 TEST(Child, ThatDiesWithoutAReportIsAnError) {

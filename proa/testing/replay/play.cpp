@@ -46,6 +46,7 @@ Played play_in_child(TapeDeck& deck, const PlayLimits& limits, const std::functi
 
 Result<std::string> load_text(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
+  in.peek();  // fails for a directory
   if (!in) return fail(Errc::io_error, "cannot read " + path);
   return std::string{std::istreambuf_iterator<char>(in), {}};
 }

@@ -15,6 +15,7 @@ constexpr int kFinestTimeCut = 64;       ///< parts of the simulated time
 constexpr std::size_t kSpansToCut = 64;  ///< of a queue; cutting more would take too many attempts
 constexpr int kLowerings = 10;           ///< attempts to lower one value
 constexpr std::size_t kCoarsestRound = 8;  ///< parts of a queue in the first round
+constexpr std::size_t kFinestRound = 10;   ///< later rounds have no smaller parts
 constexpr Duration kLonger =
     std::chrono::seconds{2};  ///< than the best run so far: limit of an attempt
 constexpr std::uint64_t kMoreEvents = 100'000;
@@ -77,6 +78,8 @@ TapeSize size_of(const Tape& tape, Duration simulated) {
 
 Played Shrinker::shrink(Played failing) {
   PROA_ASSERT(!failing.violation.empty());
+  const bool has_no_recording = failing.simulated == PlayLimits{}.stop_after;  // its process died
+  if (has_no_recording) return failing;
   rule_ = rule_of(failing.violation);
   best_ = std::move(failing);
   best_size_ = size_of(best_.recorded, best_.simulated);
@@ -84,7 +87,7 @@ Played Shrinker::shrink(Played failing) {
   std::size_t round = 0;
   do {
     before = best_size_;
-    ++round;
+    round = std::min(round + 1, kFinestRound);
     clear_queues();
     clear_faults();
     cut_time();

@@ -13,6 +13,7 @@ namespace proa::testing {
 namespace {
 
 constexpr std::string_view kFirstLine = "proa tape 1";
+constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 constexpr std::int64_t kNanosecondsPerMicrosecond = 1000;
 constexpr std::int64_t kMicrosecondsPerSecond = 1'000'000;
 constexpr std::size_t kColumns = 5;
@@ -24,6 +25,11 @@ std::string time_text(Instant at) {
                 static_cast<long long>(us / kMicrosecondsPerSecond),
                 static_cast<long long>(us % kMicrosecondsPerSecond));
   return text.data();
+}
+
+std::string in_one_line(std::string text) {
+  std::ranges::replace(text, '\n', ' ');
+  return text;
 }
 
 struct Line {
@@ -49,7 +55,7 @@ std::vector<Line> lines_of(const Tape& tape) {
 std::string_view trimmed(std::string_view text) {
   while (!text.empty() && text.front() == ' ')
     text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ')
+  while (!text.empty() && (text.back() == ' ' || text.back() == '\r'))
     text.remove_suffix(1);
   return text;
 }
@@ -84,6 +90,7 @@ Failure wrong(std::size_t line, const std::string& what) {
 class Parser {
  public:
   Result<TapeFile> parse(std::string_view text) {
+    if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
     if (take_line(text) != kFirstLine) {
       return wrong(line_, "a tape begins with '" + std::string(kFirstLine) + "'");
     }
@@ -166,14 +173,14 @@ std::string to_text(const TapeFile& file) {
   std::string text(kFirstLine);
   text += "\nseed " + std::to_string(file.seed) + "\n";
   if (!file.mutant.empty()) text += "mutant " + file.mutant + "\n";
-  if (!file.rule.empty()) text += "rule " + file.rule + "\n";
+  if (!file.rule.empty()) text += "rule " + in_one_line(file.rule) + "\n";
   for (const Line& line : lines_of(file.tape)) {
     const TapeQueue& queue = file.tape.queues[line.queue];
     const TapeSpan& span = queue.spans[line.place];
     text += time_text(line.at) + " | " + queue.name + " | " + std::to_string(line.place) + " |";
     for (const std::uint64_t value : span.values)
       text += " " + std::to_string(value);
-    if (span.note != 0) text += " | " + file.tape.notes[span.note];
+    if (span.note != 0) text += " | " + in_one_line(file.tape.notes[span.note]);
     text += '\n';
   }
   return text;

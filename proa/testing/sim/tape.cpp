@@ -7,6 +7,10 @@
 
 namespace proa::testing {
 
+namespace {
+constexpr std::size_t kDrawsOfASpanMax = std::size_t{1} << 26;
+}  // namespace
+
 std::uint32_t TapeDeck::queue(std::string_view name) {
   if (const auto known = queues_.find(name); known != queues_.end()) return known->second;
   const auto number = static_cast<std::uint32_t>(recorded_.queues.size());
@@ -31,6 +35,8 @@ std::uint64_t TapeDeck::decide(std::uint32_t queue, std::uint64_t drawn, std::ui
   const std::size_t place = player.drawn++;
   std::uint64_t value = drawn;
   if (plays_) {
+    // A loop that draws until the value fits gets only zeros after the end of a span.
+    PROA_ASSERT(place < kDrawsOfASpanMax);
     const bool has_span = player.source != nullptr && player.begun <= player.source->spans.size();
     const auto* values = has_span ? &player.source->spans[player.begun - 1].values : nullptr;
     value = values != nullptr && place < values->size() ? std::min((*values)[place], most) : 0;

@@ -89,6 +89,33 @@ TEST(Tape, SurvivesItsTextAndItsBytes) {
   EXPECT_EQ(run_toy(&other), recorded);
 }
 
+TEST(Tape, IsReadAsWindowsSavesIt) {
+  const auto file = parse_tape("\xEF\xBB\xBFproa tape 1\r\nseed 3\r\n0.5 | a | 0 | 7\r\n");
+  ASSERT_TRUE(file) << file.error().detail;
+  EXPECT_EQ(file->seed, 3U);
+  EXPECT_EQ(file->tape.queues.at(0).spans.at(0).values, std::vector<std::uint64_t>{7});
+}
+
+TEST(Tape, HasANoteOfSeveralLinesInOne) {
+  TapeDeck deck;
+  Choices choices{1, &deck, "a"};
+  choices.between(1, 1'000'000);
+  choices.note("from\nto");
+  const auto file = parse_tape(to_text({.tape = deck.recorded()}));
+  ASSERT_TRUE(file) << file.error().detail;
+  EXPECT_EQ(file->tape.notes.back(), "from to");
+}
+
+TEST(TapeDeathTest, EndsALoopThatDrawsUntilTwoValuesDiffer) {
+  TapeDeck deck{Tape{}};
+  Choices choices{1, &deck, "a"};
+  const auto draw = [&] {
+    for (const std::uint64_t first = choices.below(10); choices.below(10) == first;) {
+    }
+  };
+  EXPECT_DEATH(draw(), "kDrawsOfASpanMax");
+}
+
 TEST(Tape, IsRefusedWithTheLineThatIsWrong) {
   EXPECT_FALSE(parse_tape(""));
   EXPECT_FALSE(parse_tape("proa tape 2\n"));
@@ -142,6 +169,12 @@ TEST(Shrinker, LeavesWhatTheFailureNeedsAndNothingElse) {
   const Toy toy = run_toy(&deck);
   for (const auto& [kind, strength] : toy.moves)
     EXPECT_LT(strength, 2 * kStrong);
+}
+
+TEST(Shrinker, KeepsARunWhoseProcessDied) {
+  Shrinker shrinker{[](const Tape&, const PlayLimits&) { return Played{}; }, {}};
+  EXPECT_EQ(shrinker.shrink({.violation = "signal 11", .simulated = Duration::max()}).violation,
+            "signal 11");
 }
 
 TEST(Shrinker, StopsAtItsBudget) {
