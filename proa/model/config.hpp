@@ -22,8 +22,9 @@ struct ReloadableConfig {
   /// Time between two checks whether a snapshot is due, at least 5 ms.
   Duration snapshot_interval = std::chrono::seconds{120};
   std::uint64_t snapshot_threshold = 8192;  ///< a snapshot is due after so many entries; may be 0
-  Duration heartbeat_timeout = std::chrono::milliseconds{1000};  ///< at least 5 ms
-  Duration election_timeout = std::chrono::milliseconds{1000};   ///< at least heartbeat_timeout
+  /// At least 5 ms. For so long after it has heard a leader, a server also refuses its vote.
+  Duration heartbeat_timeout = std::chrono::milliseconds{1000};
+  Duration election_timeout = std::chrono::milliseconds{1000};  ///< at least heartbeat_timeout
   /// A snapshot is also due after so many bytes of log, without a wait for snapshot_interval, and
   /// no more bytes stay in the log behind it. 0: one sixteenth of the disk, 1 GiB if its size is
   /// unknown.
@@ -42,7 +43,9 @@ struct Config : ReloadableConfig {
   /// Time between two AppendEntries to an idle follower, at least 1 ms. They carry the commit
   /// index, so a follower may apply an entry this much later than the leader.
   Duration commit_timeout = std::chrono::milliseconds{50};
-  /// A leader that hears from no majority for so long steps down; 5 ms .. heartbeat_timeout.
+  /// A leader that hears from no majority for so long steps down; 5 ms .. heartbeat_timeout. It
+  /// must be well above twice commit_timeout or a fifth of heartbeat_timeout, or an idle leader
+  /// does so.
   Duration leader_lease_timeout = std::chrono::milliseconds{500};
   std::size_t append_entries_max = 1024;                ///< entries per AppendEntries, 1 .. 1024
   std::size_t append_bytes_max = std::size_t{1} << 20;  ///< bytes per AppendEntries; one entry fits
@@ -62,7 +65,8 @@ struct Config : ReloadableConfig {
   /// the proposals that wait.
   std::size_t inbox_requests_max = 65536;
   std::size_t inbox_bytes_max = std::size_t{256} << 20;
-  /// Beyond it: Errc::command_too_large, also if inbox_bytes_max or the transport allows less.
+  /// Beyond it: Errc::command_too_large, also if inbox_bytes_max or the transport allows less. A
+  /// follower forwards at most 64 MiB.
   std::size_t command_bytes_max = std::size_t{64} << 20;
   std::size_t tail_cache_bytes_max = std::size_t{16} << 20;  ///< durable entries still needed
   std::size_t apply_entries_max = 1024;                      ///< entries per call of Fsm::apply

@@ -26,6 +26,7 @@ class ServerAddressProvider {
 struct NetOptions {
   ServerId local_id = {};  ///< sent in replies that name no server; may be empty
 
+  // For no limit of time, set Duration::max(), not 0.
   Duration dial_limit = std::chrono::seconds{3};
   Duration control_limit = std::chrono::seconds{3};  ///< for the reply to a vote or heartbeat
   /// For the reply to an append, and once more for each 16 MiB of it. It begins anew while parts of
