@@ -53,8 +53,8 @@ struct Query {
   SharedBytes pattern = {};                  ///< absent: every key matches
 };
 
-/// The time for the answer grows with the stored keys or values; kWorkMax limits it.
-bool may_take_long(const Query& query);
+/// The most that the answer may cost, see kWorkMax. Each key of the query counts too.
+std::size_t work_max_of(const Query& query);
 
 /// For another server.
 SharedBytes encode_query(const Query& query);

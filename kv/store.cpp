@@ -111,7 +111,7 @@ std::optional<Reply> Store::Reader::answer(const Query& query, WallTime now) {
   if (state_.failure) return query_failed(*state_.failure);
   TableReader reader{state_.table, state_.log_time(), unix_time(now), ++state_.answers};
   StepReply reply = reader.answer(query);
-  work_ += kWorkMax - reader.work_left();
+  work_ += kWorkMax - reader.work_left() + query.keys.size() * kWorkPerKey;
   if (reader.needs_entry()) return std::nullopt;
   return reply_of(std::move(reply));
 }

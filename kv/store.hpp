@@ -37,7 +37,7 @@ class Store final : public Fsm {
    public:
     /// As Store::answer.
     std::optional<Reply> answer(const Query& query, WallTime now);
-    std::size_t work() const { return work_; }  ///< of all answers so far, see kWorkMax
+    std::size_t work() const { return work_; }  ///< of all answers so far, see work_max_of
 
    private:
     friend Store;

@@ -28,7 +28,7 @@ Refusal too_much_work() {
       "transactions"};
 }
 
-bool may_take_long(const Query& query) {
+std::size_t work_max_of(const Query& query) {
   switch (query.kind) {
     case QueryKind::common_text:
     case QueryKind::common_length:
@@ -38,9 +38,9 @@ bool may_take_long(const Query& query) {
     case QueryKind::matching:
     case QueryKind::random_key:
     case QueryKind::dump:
-      return true;
+      return kWorkMax;
     default:
-      return false;
+      return query.keys.size() * kWorkPerKey;
   }
 }
 

@@ -46,6 +46,7 @@ RaftReplica::~RaftReplica() {
     expirer_.reset();
     leader_.reset();
     read_indexes_.reset();
+    store_reads_.reset();
   };
   Runtime& runtime = *parts_.runtime;
   runtime.ended() ? stop() : runtime.run_on_loop(stop);
@@ -60,6 +61,12 @@ void RaftReplica::start() {
       std::make_shared<ReadIndexBatcher>(parts_.runtime, [weak](ReadIndexBatcher::Done done) {
         if (const auto self = weak.lock()) self->request_read_index(std::move(done));
       });
+  auto on_lane = [weak, runtime = parts_.runtime](Fn<void()> task, StoreReads::Done done) {
+    if (const auto self = weak.lock())
+      return self->raft().read(ReadLevel::stale, std::move(task)).then(std::move(done));
+    runtime->loop().post([done = std::move(done)]() mutable { done(fail(stopped_error())); });
+  };
+  store_reads_ = std::make_shared<StoreReads>(parts_.runtime, parts_.store, std::move(on_lane));
   leader_.emplace(parts_.runtime, parts_.calls);
   expirer_ = std::make_shared<Expirer>(parts_.runtime, raft(), parts_.store);
   on_raft_event();

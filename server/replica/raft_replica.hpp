@@ -14,6 +14,7 @@
 #include "server/replica/read_index_batcher.hpp"
 #include "server/replica/replica.hpp"
 #include "server/replica/store_answers.hpp"
+#include "server/replica/store_reads.hpp"
 
 namespace proa::server {
 
@@ -81,8 +82,6 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void read_once_applied(LogIndex index, WallTime now, PendingReads reads);
   void answer_from_store(PendingReads reads, WallTime now);
   void pass_on(Answers answers, PendingReads reads, WallTime now);
-  template <class Use, class Done>
-  void read_store(bool may_take_long, Use use, Done done);
   void read_once_expired(PendingReads reads);
   void request_read_index(ReadIndexBatcher::Done done);
   void on_forwarded_read(const SharedBytes& body, CallRespond respond);
@@ -95,6 +94,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::string leader_client_address_ = {};
   Term client_address_term_ = {};  ///< whose leader was asked for it; 0: ask again
   std::shared_ptr<ReadIndexBatcher> read_indexes_ = {};
+  std::shared_ptr<StoreReads> store_reads_ = {};
   std::shared_ptr<const std::size_t> forwarded_bytes_ = {};
   std::shared_ptr<Expirer> expirer_ = {};
   std::uint64_t expiries_ = 0;  ///< that reads needed

@@ -66,35 +66,28 @@ void RaftReplica::read_once_applied(LogIndex index, WallTime now, PendingReads r
       });
 }
 
-/// Gives `done` the result of `use(kv::Store::Reader)`. The loop sends the heartbeats, so it waits
-/// neither for a long query nor for a batch that is applied: then the fsm lane reads.
-template <class Use, class Done>
-void RaftReplica::read_store(bool may_take_long, Use use, Done done) {
-  if (!may_take_long) {
-    if (auto result = parts_.store->try_read(use)) return done(*std::move(result));
-  }
-  auto query = [store = parts_.store, use = std::move(use)] { return store->read(use); };
-  raft().read(ReadLevel::stale, std::move(query)).then(std::move(done));
-}
-
 void RaftReplica::answer_from_store(PendingReads reads, WallTime now) {
   // The log has reached the time of the first attempt. By a later time further keys may have
   // expired, and so on without end. Both times lie between the request and its reply.
   if (reads.time && kv::unix_time(*reads.time) < kv::unix_time(now)) now = *reads.time;
-  const bool may_take_long = std::ranges::any_of(reads.batch, kv::may_take_long, &Read::query);
-  const auto shared = std::make_shared<PendingReads>(std::move(reads));
-  read_store(
-      may_take_long,
-      [shared, now](kv::Store::Reader reader) {
-        return answer_some(reader, shared->batch, now, shared->copied_bytes);
-      },
-      [weak = weak_from_this(), shared, now](Result<Answers> answers) {
-        // After an error the lane may still read the queries, so they stay where they are.
-        if (!answers) return fail_all(shared->batch, answers.error());
-        const auto self = weak.lock();
-        if (self == nullptr) return fail_all(shared->batch, stopped_error());
-        self->pass_on(*std::move(answers), std::move(*shared), now);
-      });
+  std::size_t work_max = 0;
+  for (const Read& read : reads.batch)
+    work_max += kv::work_max_of(read.query);
+  struct Step {
+    PendingReads reads;
+    Answers answers = {};
+  };
+  const auto step = std::make_shared<Step>(Step{.reads = std::move(reads)});
+  auto read = [step, now](kv::Store::Reader reader) {
+    step->answers = answer_some(reader, step->reads.batch, now, step->reads.copied_bytes);
+  };
+  auto done = [weak = weak_from_this(), step, now](const Result<void>& ran) {
+    if (!ran) return fail_all(step->reads.batch, ran.error());
+    const auto self = weak.lock();
+    if (self == nullptr) return fail_all(step->reads.batch, stopped_error());
+    self->pass_on(std::move(step->answers), std::move(step->reads), now);
+  };
+  store_reads_->add({.work_max = work_max, .read = std::move(read), .done = std::move(done)});
 }
 
 void RaftReplica::pass_on(Answers answers, PendingReads reads, WallTime now) {
@@ -184,17 +177,20 @@ void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond
 // leader sends the replies along, so that the follower need not wait for that.
 void RaftReplica::answer_forwarded(LogIndex index, ForwardedRead read, CallRespond respond) {
   const WallTime now = parts_.runtime->wall_clock();
-  if (index <= read.applied) return respond(encode(ForwardedAnswer{.index = index, .now = now}));
-  const bool may_take_long = std::ranges::any_of(read.queries, kv::may_take_long);
-  read_store(
-      may_take_long,
-      [index, now, queries = std::move(read.queries)](kv::Store::Reader reader) {
-        return ForwardedAnswer{
-            .index = index, .replies = answer_all(reader, queries, now), .now = now};
-      },
-      [respond = std::move(respond)](Result<ForwardedAnswer> answer) mutable {
-        answer ? respond(encode(*answer)) : respond(fail(std::move(answer).error()));
-      });
+  const auto answer =
+      std::make_shared<ForwardedAnswer>(ForwardedAnswer{.index = index, .now = now});
+  if (index <= read.applied) return respond(encode(*answer));
+  std::size_t work_max = 0;
+  for (const kv::Query& query : read.queries)
+    work_max += kv::work_max_of(query);
+  auto answer_them = [answer, now, queries = std::move(read.queries)](kv::Store::Reader reader) {
+    answer->replies = answer_all(reader, queries, now);
+  };
+  auto done = [answer, respond = std::move(respond)](const Result<void>& ran) mutable {
+    ran ? respond(encode(*answer)) : respond(fail(ran.error()));
+  };
+  store_reads_->add(
+      {.work_max = work_max, .read = std::move(answer_them), .done = std::move(done)});
 }
 
 // ---- On a follower ----

@@ -5,8 +5,6 @@
 namespace proa::server {
 namespace {
 
-/// A few milliseconds, see kv::kWorkMax. The last query of a step may exceed it.
-constexpr std::size_t kStepWorkMax = std::size_t{1} << 20;
 /// Of the replies to reads of one batch that have Read::give_back; the last reply may exceed it.
 constexpr std::size_t kCopiedRepliesBytesMax = std::size_t{1} << 20;
 /// The leader sends at most this much in replies to a forwarded read.

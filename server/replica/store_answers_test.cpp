@@ -36,6 +36,8 @@ TEST_F(StoreAnswers, EndAfterTheWorkOfAStep) {
   EXPECT_EQ(answers.replies, std::vector<kv::Reply>(3, std::int64_t{599}));
   EXPECT_EQ(answers.rest, Answers::Rest::next_step);
   EXPECT_EQ(some(cheap, 4096).replies.size(), 4096U);
+  const kv::Query many{.kind = kv::QueryKind::exists, .keys = std::vector(10'000, key)};
+  EXPECT_EQ(some(many, 100).replies.size(), 2U);
 }
 
 TEST_F(StoreAnswers, CountTheRepliesOfEarlierSteps) {
