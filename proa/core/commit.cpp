@@ -9,7 +9,7 @@ void Consensus::on(Instant, const Proposed& proposed) {
   PROA_ASSERT(proposed.count > 0);
   const Leader* leader = leading();
   if (leader == nullptr) return fail_proposal(proposed.first, proposed.count, not_leader());
-  if (leader->transfer) {
+  if (leader->transfer || !has_vote(self())) {  // see step_down_if_removed
     return fail_proposal(proposed.first, proposed.count, transfer_in_progress());
   }
   if (leader->restoring) {
@@ -47,7 +47,8 @@ void Consensus::advance_commit(Instant now) {
   commit_up_to(persisted);
   for (Progress& peer : leader->peers) {
     // Tells it that its removal is committed, or the entry of a caller there.
-    if (peer.removed_at || before < peer.awaited_commit) peer.idle_append_due = true;
+    const bool was_member = peer.removed_at && before < *peer.removed_at;
+    if (was_member || before < peer.awaited_commit) peer.idle_append_due = true;
   }
   confirm_reads();
   step_down_if_removed(now);

@@ -168,19 +168,26 @@ void Consensus::end_earlier_call(Leader& leader, const ServerId& server) {
 }
 
 /// A leader that is removed or demoted leads until that configuration is committed, then steps down
-/// (paper §6; thesis §4.2.2).
+/// (paper §6; thesis §4.2.2). It has taken no proposal since, so a voter has its whole log and can
+/// campaign at once (thesis §3.10).
 void Consensus::step_down_if_removed(Instant now) {
   const bool is_removed = configurations_.is_stable() && !has_vote(self());
   if (leading() == nullptr || !is_removed) return;
   effects_.removed = options_.shutdown_on_remove;
+  if (const Result<ServerId> target = transfer_target(now, *leading(), std::nullopt)) {
+    send(*target, TimeoutNowRequest{.leader = options_.self},
+         {.term = term(), .kind = SentKind::timeout_now});
+  }
   become_follower(now, StepDownCause::removed);
 }
 
-/// Stops replication to peers whose removal is committed. Their last idle append has told them so,
-/// unless they were unreachable.
+/// Stops replication to peers whose removal is committed. Their last idle append tells them so; it
+/// may have to wait for room on the connection.
 void Consensus::drop_removed_peers(Leader& leader) {
   std::erase_if(leader.peers, [&](const Progress& peer) {
-    return peer.removed_at && *peer.removed_at <= commit_index_;
+    if (!peer.removed_at || commit_index_ < *peer.removed_at) return false;
+    const bool takes_appends = peer.mode == Progress::Mode::pipeline && answered_lately(now_, peer);
+    return !takes_appends || !peer.idle_append_due;
   });
 }
 

@@ -258,12 +258,17 @@ TEST(Membership, ARemovedLeaderStepsDownOnceItsRemovalIsCommitted) {
     server.step(late(), Persisted{effects.write->ticket});
     server.step(late(), acknowledged(b, carry_out(server, effects.entries_now.at(0), late())));
     EXPECT_EQ(server.view().role, Role::leader) << "two of the two others are needed";
+    server.step(late(), Proposed{.first = {9}});
+    EXPECT_EQ(server.view().last_log.index, LogIndex{3}) << "it takes no more commands";
     server.step(late(), acknowledged(c, carry_out(server, effects.entries_now.at(1), late())));
     EXPECT_EQ(server.view().role, Role::follower);
     EXPECT_EQ(server.view().commit_index, LogIndex{3});
     const Effects last = server.take_effects();
     EXPECT_TRUE(last.removed);
     EXPECT_TRUE(last.lost_leadership);
+    ASSERT_EQ(last.send_now.size(), 1U);
+    EXPECT_TRUE(
+        std::holds_alternative<TimeoutNowRequest>(std::get<SendRequest>(last.send_now[0]).message));
     server.step(late(late()), DeadlineReached{});
     EXPECT_EQ(server.view().role, Role::follower) << "and never campaigns";
   }

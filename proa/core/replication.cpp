@@ -94,7 +94,8 @@ bool Consensus::has_entries_for(const Progress& peer) const {
 /// for a peer follows when the driver has reported what it sent.
 void Consensus::send_entries(Leader& leader) {
   for (Progress& peer : leader.peers) {
-    if (!peer.may_send()) continue;
+    const bool has_left = peer.removed_at && *peer.removed_at <= commit_index_;
+    if (!peer.may_send() || (has_left && !peer.idle_append_due)) continue;
     if (peer.mode != Progress::Mode::snapshot && !has_entries_for(peer)) lack_entries_for(peer);
     if (peer.mode == Progress::Mode::snapshot) {
       send_snapshot(leader, peer);

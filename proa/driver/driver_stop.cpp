@@ -10,6 +10,10 @@ namespace {
 /// what is committed. A transfer takes up to two. Then the tasks that run have as many to end.
 Duration hand_over_limit(const Config& config) { return multiplied(config.election_timeout, 3); }
 
+/// Followers send commands to a former leader until they hear of the next term. A refusal lets them
+/// try again; a closed connection would leave the outcome unknown.
+constexpr Duration kRefusesFollowersFor = std::chrono::milliseconds{100};
+
 }  // namespace
 
 /// After an error the disk's contents are unknown, so this server must not acknowledge anything.
@@ -46,6 +50,10 @@ void Driver::leave_if_due() {
   if (!running()) return;
   if (hand_over_ && !core_.leads()) leave_when_applied();
   if (!leave_after_ || applier_.applied() < *leave_after_) return;
+  if (forwarders_ && !core_.leads()) {
+    parts_.inbox->close();
+    return leave_by_.arm(parts_.runtime->now() + kRefusesFollowersFor);
+  }
   at_turn_end([this] { at_turn_end([this] { stop(); }); });
 }
 

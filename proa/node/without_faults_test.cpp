@@ -8,13 +8,19 @@ namespace {
 using namespace std::chrono_literals;
 using testing::SimClusterOptions;
 
+void slow_network(SimClusterOptions& options) {
+  options.network.delay_min = 1500us;
+  options.network.delay_max = 3ms;
+  options.disk.sync_max = 2ms;
+}
+
 struct WithoutFaults : SimulatedServers {
   void found_with(const std::function<void(SimClusterOptions&)>& adjust) {
-    found({.adjust = [&](SimClusterOptions& options) {
-      options.wire = testing::Wire::bytes;
-      options.config.forward_to_leader = true;
-      adjust(options);
-    }});
+    found({.servers = 4, .founders = 4, .adjust = [&](SimClusterOptions& options) {
+             options.wire = testing::Wire::bytes;
+             options.config.forward_to_leader = true;
+             adjust(options);
+           }});
     add(wait_for_leader(), 1);
     run_for(1s);
   }
@@ -26,16 +32,21 @@ struct WithoutFaults : SimulatedServers {
       if (!result && failure.empty()) failure = to_string(result.error());
     });
   }
-  void call_every_server() {
+  /// Calls all servers but `leaving`. `leave` runs in the middle; reads may fail because of it.
+  void call_servers(std::optional<std::size_t> leaving = {},
+                    const std::function<void()>& leave = {}) {
     for (std::size_t round = 0; round < 600; ++round) {
-      Raft& server = raft(round % 3);
+      if (leaving && round == 280) leave();
+      if (round % 4 == leaving) continue;
+      Raft& server = raft(round % 4);
       expect_success(server.apply(bytes_of(std::int64_t{1})));
       if (round % 5 == 0) expect_success(server.barrier());
-      if (round % 7 == 0) expect_success(server.read(ReadLevel::linearizable, [] { return 1; }));
-      if (round % 11 == 0) expect_success(server.read_index());
+      if (round % 7 == 0 && !leaving)
+        expect_success(server.read(ReadLevel::linearizable, [] { return 1; }));
+      if (round % 11 == 0 && !leaving) expect_success(server.read_index());
       run_for(round % 50 == 0 ? 5ms : 200us);
     }
-    EXPECT_TRUE(run_until([this] { return open == 0; }));
+    EXPECT_TRUE(run_until([this] { return open == 0; }, 500ms)) << "half an election timeout";
     EXPECT_EQ(failure, "");
   }
 
@@ -46,12 +57,12 @@ INSTANTIATE_TEST_SUITE_P(LanesInlineAndNot, WithoutFaults, ::testing::Range<std:
 
 TEST_P(WithoutFaults, NoCallFails) {
   found_with([](SimClusterOptions&) {});
-  call_every_server();
+  call_servers();
 }
 
 TEST_P(WithoutFaults, NoCallFailsWithTheShortestWaitForALeader) {
   found_with([](SimClusterOptions& options) { options.config.leader_wait = 1ms; });
-  call_every_server();
+  call_servers();
 }
 
 TEST_P(WithoutFaults, NoCallFailsWhileSnapshotsAreTaken) {
@@ -59,7 +70,25 @@ TEST_P(WithoutFaults, NoCallFailsWhileSnapshotsAreTaken) {
     options.config.snapshot_interval = 10ms;
     options.config.snapshot_threshold = 20;
   });
-  call_every_server();
+  call_servers();
+}
+
+TEST_P(WithoutFaults, NoCommandFailsWhenTheLeaderShutsDown) {
+  found_with(slow_network);
+  const std::size_t leader = wait_for_leader();
+  call_servers(leader, [&] { expect_success(raft(leader).shutdown()); });
+}
+
+TEST_P(WithoutFaults, NoCommandFailsWhenTheLeaderIsRemoved) {
+  found_with(slow_network);
+  const std::size_t leader = wait_for_leader();
+  call_servers(leader, [&] { expect_success(raft(leader).remove_server(server(leader).id, {})); });
+}
+
+TEST_P(WithoutFaults, AFollowerLearnsThatItsRemovalIsCommitted) {
+  found_with(slow_network);
+  const std::size_t gone = follower(wait_for_leader());
+  call_servers(gone, [&] { expect_success(raft(gone).remove_server(server(gone).id, {})); });
 }
 
 }  // namespace
