@@ -73,6 +73,18 @@ TEST_F(DriverInstalls, WhoseConnectionBreaksAreRefusedAndLeaveNothingBehind) {
   EXPECT_EQ(stored(), 0U);
 }
 
+TEST_F(DriverInstalls, ThatTheDiskDoesNotTakeAreAnsweredAfterAPause) {
+  const auto state = receive_snapshot({{2}, {9}}, 12);
+  journal.take();
+  state->finish(Error{.code = Errc::io_error, .detail = "no space"});
+  run_for(SnapshotPause::kPause - 10ms);
+  const std::string before = journal.take();
+  EXPECT_EQ(before.find("failed"), std::string::npos);
+  EXPECT_EQ(before.find("refused"), std::string::npos);
+  run_for(20ms);
+  EXPECT_NE(journal.take().find("failed"), std::string::npos);
+}
+
 TEST_F(DriverInstalls, OfALeaderThatIsDeposedMeanwhileAreCancelled) {
   const auto state = receive_snapshot({{2}, {9}}, 12);
   journal.take();

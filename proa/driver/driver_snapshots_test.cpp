@@ -134,6 +134,21 @@ TEST_F(DriverSnapshots, ThatCannotBeWrittenLeaveNothingBehindAndTheServerRunsOn)
   EXPECT_FALSE(listener->failure.has_value());
 }
 
+TEST_F(DriverSnapshots, ThatFailedAreNotRepeatedAtOnce) {
+  become_leader();
+  ReloadableConfig config;
+  config.snapshot_threshold_bytes = 400;
+  reload(config);
+  fsm->write_fails = true;
+  for (int written = 0; written < 40; ++written)
+    commit_one();
+  fsm->write_fails = false;
+  commit_one();
+  EXPECT_EQ(stored(), 0U);
+  run_for(5s);
+  EXPECT_EQ(stored(), 1U);
+}
+
 TEST_F(DriverSnapshots, CompleteEveryCallerWhenTheServerIsShutDown) {
   become_leader();
   take_snapshot();

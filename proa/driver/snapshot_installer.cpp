@@ -47,6 +47,7 @@ void SnapshotInstaller::on_stored(Result<std::string> id) {
                                    }));
   }
   log(*parts_.logger, LogLevel::warn, "a snapshot was not received: " + to_string(id.error()));
+  if (id.error().code == Errc::io_error) around_.pause.refuse_next(id.error());  // a full disk
   const core::SnapshotInstalled failed{.id = install_->id, .error = std::move(id).error()};
   install_.reset();
   around_.turn.step(failed);

@@ -11,6 +11,8 @@ namespace {
 constexpr std::uint64_t kLogsPerDisk = 16;
 constexpr std::uint64_t kLogBytesOfUnknownDisk = std::uint64_t{1} << 30;
 constexpr std::uint64_t kChecksPerLog = 8;
+/// After a failure, unless a caller asks. Each attempt may write until the disk is full.
+constexpr Duration kRetryPause = std::chrono::seconds{5};
 
 /// Counts the bytes that it passes on, and calls back after the first write.
 class CountingSink final : public SnapshotSink {
@@ -176,6 +178,7 @@ void SnapshotTaker::replace_newest() {
 /// again.
 void SnapshotTaker::start_next() {
   if (busy_ || (!due_ && !replaces_ && waiting_.empty())) return;
+  if (waiting_.empty() && parts_.runtime->now() < retry_at_) return;
   const SnapshotPoint point = current_point_();
   const bool has_news = replaces_ || point.newest.index < point.applied.index;
   if (has_news) return point.has_configuration() ? begin(point.newest) : void();
@@ -258,6 +261,7 @@ void SnapshotTaker::finish(Result<SnapshotMeta> result) {
   busy_ = false;
   if (!result) {
     log(*parts_.logger, LogLevel::warn, "no snapshot was taken: " + to_string(result.error()));
+    retry_at_ = parts_.runtime->now() + std::min(kRetryPause, config_.snapshot_interval);
   }
   complete(std::exchange(served_, {}), std::move(result));
 }

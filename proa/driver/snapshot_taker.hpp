@@ -101,6 +101,7 @@ class SnapshotTaker {
   std::map<std::uint64_t, Promise<OpenSnapshot>> opening_;  ///< by number
   std::uint64_t newest_opening_ = 0;
   std::uint64_t unchecked_bytes_ = 0;  ///< appended since the last check of the log's size
+  Instant retry_at_ = {};
   bool due_ = false;
   bool replaces_ = false;  ///< the next snapshot may end where the newest one does
   bool busy_ = false;
