@@ -60,18 +60,39 @@ SharedBytes body_of(LogIndex based_on, const ServerId& id) {
   return CallWriter{}.u64(based_on.value).text(id.value).take();
 }
 
+/// The member has what was committed when the command began, or gets it within two seconds. One
+/// whose disk is too small for a snapshot answers, but cannot help to commit.
+bool keeps_up(AdminClient& client, const ClusterView& view, const MemberView& member) {
+  constexpr int kLooksMax = 20;
+  if (!view.leader) return true;
+  LogIndex last = member.status->raft.last_log.index;
+  for (int look = 0; look < kLooksMax && last < view.commit_index; ++look) {
+    client.wait(std::chrono::milliseconds{100});
+    const auto status = client.status_at(member.server.address);
+    if (!status) return false;
+    last = status->raft.last_log.index;
+  }
+  return view.commit_index <= last;
+}
+
 /// Refuses the change if the voters that remain without `gone` have no quorum.
-Exit refuse_if_unsafe(const ClusterView& view, const Server& gone, const std::string& change) {
+Exit refuse_if_unsafe(AdminClient& client, const ClusterView& view, const Server& gone,
+                      const std::string& change) {
   std::size_t voters = 0;
   std::size_t reached = 0;
   std::string missing;
   std::string diverged;
+  std::string behind;
   for (const MemberView& member : view.members) {
     if (member.server.suffrage != Suffrage::voter || member.server.id == gone.id) continue;
     ++voters;
     if (member.has_diverged) diverged = name_of(member.server.id);
     const bool is_there =
         member.status && member.status->id == member.server.id && !member.has_diverged;
+    if (is_there && !keeps_up(client, view, member)) {
+      behind = name_of(member.server.id);
+      continue;
+    }
     reached += is_there ? 1U : 0U;
     if (!is_there) missing += (missing.empty() ? "" : ", ") + name_of(member.server.id);
   }
@@ -80,6 +101,10 @@ Exit refuse_if_unsafe(const ClusterView& view, const Server& gone, const std::st
   if (!diverged.empty()) {
     return report(Exit::refused, change + " would leave no quorum: " + diverged + " has other data",
                   "replace " + diverged + " first");
+  }
+  if (!behind.empty()) {
+    return report(Exit::refused, change + " would stop all writes: " + behind + " lags",
+                  "wait until it has caught up; if its LAG in proa status stays, see its log");
   }
   return report(Exit::refused,
                 change + " would leave " + std::to_string(voters) + " voters, of which " +
@@ -124,7 +149,7 @@ Exit add_server(const ClusterOptions& options, AdminClient& client, const Server
     }
     const Server* const earlier = earlier_at(*view, server);
     if (earlier != nullptr && earlier->suffrage == Suffrage::voter) {
-      const Exit safe = refuse_if_unsafe(*view, *earlier, "replacing " + earlier->id.value);
+      const Exit safe = refuse_if_unsafe(client, *view, *earlier, "replacing " + earlier->id.value);
       if (safe != Exit::ok) return safe;
     }
     const auto answer =
@@ -167,7 +192,7 @@ Exit remove_member(const ClusterOptions& options, const std::string& name, bool 
     const Server gone = server ? *server : Server{.id = {name}};
     if (!server && !view.is_changing) return print_done_before(options, view, "removed", gone);
     if (!force && server && gone.suffrage == Suffrage::voter) {
-      const Exit safe = refuse_if_unsafe(view, gone, "removing " + name_of(gone.id));
+      const Exit safe = refuse_if_unsafe(client, view, gone, "removing " + name_of(gone.id));
       if (safe != Exit::ok) return safe;
     }
     const auto answer =
@@ -192,7 +217,7 @@ Exit demote_member(const ClusterOptions& options, const std::string& name, bool 
     const auto server = view.find(name);
     if (!server) return report_not_found(server.error());
     if (!force) {
-      const Exit safe = refuse_if_unsafe(view, *server, "demoting " + name_of(server->id));
+      const Exit safe = refuse_if_unsafe(client, view, *server, "demoting " + name_of(server->id));
       if (safe != Exit::ok) return safe;
     }
     const auto answer =

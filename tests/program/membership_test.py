@@ -6,6 +6,7 @@
 
 import contextlib
 import json
+import resource
 import select
 import shutil
 import socket
@@ -17,7 +18,7 @@ import time
 import unittest
 from typing import Any
 
-from servers import WAIT, Client, Cluster, RedisError, free_ports
+from servers import WAIT, Client, Cluster, Process, RedisError, free_ports
 
 PROGRAM = ""
 OK = 0
@@ -248,6 +249,23 @@ class Repeated(MembershipTest):
         shown = subprocess.run([PROGRAM, "member", "list", "--endpoint", apart],
                                capture_output=True, text=True, timeout=WAIT, check=True)
         self.assertIn(n3, shown.stdout)
+
+
+class Lagging(MembershipTest):
+    def test_a_voter_that_cannot_store_its_snapshot_does_not_count_for_a_removal(self) -> None:
+        cluster = self.cluster()
+        cluster.flags = ["--trailing", "1"]
+        cluster.start_all()
+        cluster.wait_leader()
+        cluster.stop("n3")
+        for key in range(20):
+            self.until_answered(cluster.client("n1"), "SET", str(key), "v" * 100_000)
+        for name in ("n1", "n2"):
+            self.until_answered(cluster.client(name), "KEYS", "*")
+            self.assertEqual(cluster.change("snapshot", name).returncode, OK)
+        cluster.running["n3"] = Process(cluster.command("n3"), limits=[(resource.RLIMIT_FSIZE, 1 << 20)])
+        cluster.running["n3"].wait_line("a snapshot was not received")
+        self.assertIn("n3 lags", cluster.change("member", "remove", "n2").stderr)
 
 
 class ListOfOne(MembershipTest):
