@@ -34,10 +34,9 @@ Error replaced_error(const std::optional<Server>& leader) {
 Error lost_response_error(LogIndex index) {
   return {.code = Errc::leadership_lost,
           .outcome = Outcome::unknown,
-          .detail =
-              "the leader changed, and this server learned too late that the command is "
-              "entry " +
-              to_string(index) + "; it was probably executed"};
+          .detail = "the command is entry " + to_string(index) +
+                    ", but this server has passed it by a snapshot or under another leader; it was "
+                    "probably executed"};
 }
 
 }  // namespace

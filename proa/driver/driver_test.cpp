@@ -80,10 +80,15 @@ TEST_F(DriverOfAServer, RefusesProposalsWhenItDoesNotLead) {
 
 TEST_F(DriverOfAServer, RefusesProposalsWhileTheDiskIsFull) {
   become_leader();
-  logs->disk_is_full = true;
-  propose(2);
-  settle();
-  EXPECT_EQ(answered(), "busy busy");
+  logs->disk_is_full = logger->is_enabled = true;
+  logger->lines.clear();
+  for (int round = 0; round < 2; ++round) {
+    propose(2);
+    settle();
+    EXPECT_EQ(answered(), "busy busy");
+  }
+  ASSERT_EQ(logger->lines.size(), 1U);
+  EXPECT_TRUE(logger->lines[0].find("the disk is full") != std::string::npos);
   logs->disk_is_full = false;
   propose();
   settle();

@@ -6,6 +6,7 @@
 
 #include "proa/base/assert.hpp"
 #include "proa/driver/errors.hpp"
+#include "proa/driver/log.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::driver {
@@ -30,12 +31,21 @@ void Proposer::propose(Instant now) {
   if (!submitted_.empty()) pause_.disarm();
   const bool may_begin_round = wanted != ProposalBatcher::kNoRound;
   if (around_.forwarder != nullptr && may_begin_round) around_.forwarder->route(submitted_);
-  if (!submitted_.empty() && around_.core.leads() && parts_.logs->is_full()) {
-    return fail_all(std::exchange(submitted_, {}),
-                    busy_error("the disk of the leader is full; reads are still answered"));
-  }
+  if (!submitted_.empty() && around_.core.leads() && parts_.logs->is_full())
+    return refuse_for_full_disk(now);
   if (!submitted_.empty()) return step_proposals();
   if (wanted > 1 && may_begin_round) pause_.arm(batcher_.pause());
+}
+
+void Proposer::refuse_for_full_disk(Instant now) {
+  if (next_warning_at_ <= now) {
+    next_warning_at_ = now + std::chrono::minutes{1};
+    log(*parts_.logger, LogLevel::error,
+        "the disk is full, so this leader refuses all commands; free space, or transfer the "
+        "leadership");
+  }
+  fail_all(std::exchange(submitted_, {}),
+           busy_error("the disk of the leader is full; reads are still answered"));
 }
 
 /// A majority can commit without this server's disk and state machine, but callers here wait for

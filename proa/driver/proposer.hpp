@@ -3,6 +3,7 @@
 #include <memory>
 #include <vector>
 
+#include "proa/base/logger.hpp"
 #include "proa/core/consensus.hpp"
 #include "proa/driver/command_forwarder.hpp"
 #include "proa/driver/deadline_timer.hpp"
@@ -22,6 +23,7 @@ struct ProposerParts {
   std::size_t requests_max = 0;  ///< Config::inbox_requests_max
   std::size_t bytes_max = 0;     ///< Config::inbox_bytes_max
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
+  std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();
 };
 
 /// Takes proposals from the inbox in rounds, gives them to the core, and encodes the entries that
@@ -66,6 +68,7 @@ class Proposer {
  private:
   std::size_t proposals_min(Instant now);
   void report_waiting(std::size_t proposals);
+  void refuse_for_full_disk(Instant now);
   void step_proposals();
   void fail_all(std::vector<Proposal> proposals, const Error& why);
   Proposal* submitted(core::ProposalId id);
@@ -76,6 +79,7 @@ class Proposer {
   ProposalBatcher batcher_;
   RoundTimes times_;
   DeadlineTimer pause_;
+  Instant next_warning_at_ = {};
   std::vector<Proposal> submitted_;  ///< given to the core in this turn, in the order of their ids
   std::vector<NewEntry> encoded_;    ///< in this turn; their commands are freed after the sends
   core::ProposalId first_submitted_ = {};

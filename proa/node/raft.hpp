@@ -155,8 +155,8 @@ class Raft {
   /// The settings that reload replaces: change some of them and pass them on.
   ReloadableConfig reloadable_config() const;
 
-  /// Closes all connections with other servers; new ones follow at once. For changed certificates
-  /// or addresses, as CloseStreams of hashicorp/raft. Does nothing if the transport cannot do it.
+  /// Closes the connections with other servers, but for those of forwarded calls; new ones follow.
+  /// For new certificates or addresses, as CloseStreams of hashicorp/raft, if the transport can.
   void drop_connections();
 
   Status status() const;  ///< a copy of the last turn; never waits for the loop

@@ -30,7 +30,7 @@ struct SplitStreams::Inner : std::enable_shared_from_this<SplitStreams::Inner> {
   void await_first_byte(std::uint64_t number);
   void on_readable(std::uint64_t number);
   std::unique_ptr<Stream> take(std::uint64_t number);
-  void drop(std::uint64_t number, const std::string& why);
+  void drop(std::uint64_t number, const std::string& why, LogLevel level = LogLevel::info);
   bool is_listening() const { return listeners[raft_side] || listeners[calls_side]; }
 
   std::shared_ptr<Runtime> runtime;
@@ -87,10 +87,11 @@ void SplitStreams::Inner::on_readable(std::uint64_t number) {
   if (!read) return drop(number, read.error().detail);
   if (*read == 0) return await_first_byte(number);
   const Side side = first[0] == kCallFirstByte ? calls_side : raft_side;
-  if (!listeners[side]) {
-    return drop(number, side == raft_side ? "Raft has not started on this server"
-                                          : "this server does not answer Proa's own protocol");
+  if (!listeners[side] && side == raft_side) {
+    // A leader tries several times a second while this server waits to be added.
+    return drop(number, "Raft has not started on this server", LogLevel::debug);
   }
+  if (!listeners[side]) return drop(number, "this server does not answer Proa's own protocol");
   listeners[side](std::make_unique<PeekedStream>(runtime, take(number), first[0]));
 }
 
@@ -102,10 +103,10 @@ std::unique_ptr<Stream> SplitStreams::Inner::take(std::uint64_t number) {
   return stream;
 }
 
-void SplitStreams::Inner::drop(std::uint64_t number, const std::string& why) {
+void SplitStreams::Inner::drop(std::uint64_t number, const std::string& why, LogLevel level) {
   const std::unique_ptr<Stream> stream = take(number);
-  if (!options.logger->enabled(LogLevel::info)) return;
-  options.logger->log(LogLevel::info, "connection from " + stream->remote() + " is closed: " + why);
+  if (!options.logger->enabled(level)) return;
+  options.logger->log(level, "connection from " + stream->remote() + " is closed: " + why);
 }
 
 namespace {

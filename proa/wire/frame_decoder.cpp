@@ -83,7 +83,10 @@ RequestFrameDecoder::Outcome RequestFrameDecoder::next(const SharedBytes& unread
     case RpcKind::request_pre_vote:
       return whole<RequestPreVoteRequestFrame>(unread);
   }
-  return undecodable("a request", "unknown rpc type " + std::to_string(type));
+  constexpr std::uint8_t kTlsHandshake = 22;
+  return undecodable("a request",
+                     "unknown rpc type " + std::to_string(type) +
+                         (type == kTlsHandshake ? "; the other side seems to use TLS" : ""));
 }
 
 Result<std::optional<ArrivedRequest>> RequestDecoder::next(const SharedBytes& unread) {

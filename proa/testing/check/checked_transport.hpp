@@ -20,6 +20,7 @@ class CheckedTransport final : public Transport {
   std::shared_ptr<Runtime> runtime() override { return inner_->runtime(); }
   Result<void> start(TransportEvents& events) override;
   void stop() override { inner_->stop(); }
+  void drop_connections() override { inner_->drop_connections(); }
   ServerAddress local_address() const override { return inner_->local_address(); }
   void flush() override {
     if (!runtime()->ended()) inner_->flush();
