@@ -1,3 +1,6 @@
+#include <algorithm>
+#include <array>
+
 #include "proa/node/detail/cluster_fixture_test.hpp"
 
 // The simulator's campaign accepts an unknown outcome for every call. Without faults no call fails.
@@ -76,7 +79,12 @@ TEST_P(WithoutFaults, NoCallFailsWhileSnapshotsAreTaken) {
 TEST_P(WithoutFaults, NoCommandFailsWhenTheLeaderShutsDown) {
   found_with(slow_network);
   const std::size_t leader = wait_for_leader();
-  call_servers(leader, [&] { expect_success(raft(leader).shutdown()); });
+  expect_success(raft(leader).shutdown());
+  const auto campaigns = [this](std::size_t at) { return status(at).role == Role::candidate; };
+  ASSERT_TRUE(
+      run_until([&] { return std::ranges::any_of(std::array{0U, 1U, 2U, 3U}, campaigns); }));
+  run_for(2ms);  // some followers hear of the new term after the leader
+  call_servers(leader, [] {});
 }
 
 TEST_P(WithoutFaults, NoCommandFailsWhenTheLeaderIsRemoved) {
