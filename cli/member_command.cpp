@@ -65,14 +65,17 @@ SharedBytes body_of(LogIndex based_on, const ServerId& id) {
 bool keeps_up(AdminClient& client, const ClusterView& view, const MemberView& member) {
   constexpr int kLooksMax = 20;
   if (!view.leader) return true;
+  // Not that of the view: a server with other data may have a higher one.
+  const LogIndex committed =
+      std::ranges::find(view.members, *view.leader, &MemberView::server)->status->raft.commit_index;
   LogIndex last = member.status->raft.last_log.index;
-  for (int look = 0; look < kLooksMax && last < view.commit_index; ++look) {
+  for (int look = 0; look < kLooksMax && last < committed; ++look) {
     client.wait(std::chrono::milliseconds{100});
     const auto status = client.status_at(member.server.address);
     if (!status) return false;
     last = status->raft.last_log.index;
   }
-  return view.commit_index <= last;
+  return committed <= last;
 }
 
 /// Refuses the change if the voters that remain without `gone` have no quorum.

@@ -215,6 +215,7 @@ class UnequalLogs(MembershipTest):
             self.fail(refusal.exception)
         self.assertRegex(cluster.change("status").stdout, r"(?s)DEGRADED +2/3 voters.*n3 +follower +diverged")
         self.assertIn("n3 has other data", cluster.change("member", "remove", "n1").stderr)
+        self.change(cluster, "remove", "n3")
 
 
 class Repeated(MembershipTest):
