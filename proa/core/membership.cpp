@@ -174,7 +174,10 @@ void Consensus::step_down_if_removed(Instant now) {
   const bool is_removed = configurations_.is_stable() && !has_vote(self());
   if (leading() == nullptr || !is_removed) return;
   effects_.removed = options_.shutdown_on_remove;
-  if (const Result<ServerId> target = transfer_target(now, *leading(), std::nullopt)) {
+  const std::optional<Transfer>& transfer = leading()->transfer;
+  const bool has_told_one = transfer && transfer->timeout_now_sent;  // two would split the vote
+  const Result<ServerId> target = transfer_target(now, *leading(), std::nullopt);
+  if (target && !has_told_one) {
     send(*target, TimeoutNowRequest{.leader = options_.self},
          {.term = term(), .kind = SentKind::timeout_now});
   }

@@ -274,6 +274,18 @@ TEST(Membership, ARemovedLeaderStepsDownOnceItsRemovalIsCommitted) {
   }
 }
 
+TEST(Membership, ARemovedLeaderTellsOnlyTheTargetOfItsTransferToCampaign) {
+  Consensus server = leader();
+  server.step(late(), change(ChangeKind::remove_server, a));
+  server.step(late(), TransferRequested{.id = {9}, .to = c});
+  const Effects effects = server.take_effects();
+  server.step(late(), acknowledged(b, carry_out(server, effects.entries_now.at(0), late())));
+  server.step(late(), acknowledged(c, carry_out(server, effects.entries_now.at(1), late())));
+  const Effects last = server.take_effects();
+  ASSERT_EQ(last.send_now.size(), 1U);
+  EXPECT_EQ(std::get<SendRequest>(last.send_now[0]).to, c);
+}
+
 TEST(Membership, ARemovedServerGetsTheEntryAndItsCommitIndex) {
   Consensus server = leader();
   server.step(late(), change(ChangeKind::remove_server, c));

@@ -29,7 +29,7 @@ struct Progress {
   std::optional<ClusterId> cluster = {};  ///< from the newest reply; see MessageHeader
   bool names_itself = false;              ///< the header of that reply has its id
   /// Set if the peer is removed from the configuration: the index of that entry. The peer gets
-  /// entries until it is committed, but has no vote.
+  /// entries until it is told that this one is committed, but has no vote.
   std::optional<LogIndex> removed_at = {};
   /// Set from the sending of a snapshot until the peer is at most trailing_logs behind or cannot be
   /// reached: compaction keeps the entries after this one.

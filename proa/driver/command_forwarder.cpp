@@ -280,6 +280,13 @@ void CommandForwarder::fail_placed(const Error& why) {
     fail(std::move(placed.waiter), why);
 }
 
+void CommandForwarder::fail_waiting(const Error& why) {
+  for (Proposal& proposal : queue_.take_all()) {
+    bytes_ -= proposal.bytes();
+    fail(std::move(proposal.waiter), why);
+  }
+}
+
 void CommandForwarder::fail(Waiter waiter, Error why) {
   around_.turn.at_turn_end([waiter = std::move(waiter), why = std::move(why)]() mutable {
     complete_waiter(waiter, proa::fail(std::move(why)));
@@ -289,8 +296,7 @@ void CommandForwarder::fail(Waiter waiter, Error why) {
 void CommandForwarder::stop() {
   lifetime_.end();
   timer_.disarm();
-  for (Proposal& proposal : queue_.take_all())
-    fail(std::move(proposal.waiter), shutdown_error(Outcome::not_executed));
+  fail_waiting(shutdown_error(Outcome::not_executed));
   for (AllSent* all : {&unanswered_, &unplaced_}) {
     for (auto& [number, sent] : std::exchange(*all, {}))
       fail(std::move(sent.command.proposal.waiter), shutdown_error(Outcome::unknown));

@@ -55,6 +55,7 @@ class CommandForwarder {
   LogIndex apply_max() const;
   /// Fails the callers whose commands are in the log of a leader and not yet applied here.
   void fail_placed(const Error& why);
+  void fail_waiting(const Error& why);  ///< the commands that are not sent to a leader
   void stop();
 
   const std::optional<Server>& leader() const { return leader_; }  ///< another server

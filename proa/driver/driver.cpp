@@ -280,6 +280,7 @@ void Driver::carry_out(core::Effects& effects) {
   }
   proposer_.end_turn();
   if (forwarders_) {
+    fail_waiting_if_gone(effects.lost_leadership);
     forwarders_->commands.send();
     forwarders_->calls.send(forwarders_->commands.leader(), view_.term);
   }
@@ -431,7 +432,8 @@ void Driver::note_leader(Term term, const MessageHeader& header) {
 }
 
 void Driver::on_request(Request&& request, Respond respond) {
-  if (!running()) return respond(fail(shutdown_error(Outcome::not_executed)));
+  const bool would_lead = leave_after_ && std::holds_alternative<TimeoutNowRequest>(request);
+  if (!running() || would_lead) return respond(fail(shutdown_error(Outcome::not_executed)));
   if (Result<void> checked = check_sender(sender_of(request), header_of(request)); !checked) {
     // The servers of a new cluster must learn that this one belongs to another.
     const bool asks_for_vote = std::holds_alternative<RequestPreVoteRequest>(request);

@@ -161,6 +161,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void on_hand_over_end(const core::Completion& completion);
   void leave_when_applied();
   void leave_if_due();
+  void fail_waiting_if_gone(bool lost_leadership);
   void stop();
   void publish_last_view();
   void drain_lanes();

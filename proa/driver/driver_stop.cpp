@@ -57,6 +57,17 @@ void Driver::leave_if_due() {
   at_turn_end([this] { at_turn_end([this] { stop(); }); });
 }
 
+/// A server that leaves cannot wait for the outcome of commands that it would forward now. A leader
+/// that was removed hears of no next one.
+void Driver::fail_waiting_if_gone(bool lost_leadership) {
+  if (leave_after_)
+    return forwarders_->commands.fail_waiting(shutdown_error(Outcome::not_executed));
+  const Configuration& members = view_.latest_configuration.configuration;
+  if (!lost_leadership || members.is_member(parts_.config.local_id)) return;
+  forwarders_->commands.fail_waiting(
+      proa::refusal(Errc::not_leader, "this server was removed from the cluster; ask another one"));
+}
+
 /// Leaves the cluster. Committed entries that the state machine is running are still answered. All
 /// other callers get an error with the outcome as far as this server knows it.
 void Driver::stop() {
@@ -102,6 +113,7 @@ void Driver::publish_last_view() {
 void Driver::shut_down(Promise<void> done) {
   shutdown_waits_.push_back(std::move(done));
   if (running() && core_.leads()) return hand_over();
+  if (running() && forwarders_ && leave_after_) return;  // see kRefusesFollowersFor
   stop();
   if (life_ == Life::ended) end();
 }

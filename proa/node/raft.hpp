@@ -72,8 +72,8 @@ class Raft {
   /// Replicates one command and applies it (paper §5.3). Completes once this server has applied it;
   /// on a follower with Config::responses, once the leader has. Never blocks: if the inbox is full,
   /// the error is busy. The inbox fills while this server's disk or state machine is slower than
-  /// its clients, even if a majority is fast enough. Errors: not_leader, busy, command_too_large
-  /// (nothing happened); leadership_lost, shutdown (see Error::outcome).
+  /// its clients, even if a majority is fast enough. Errors: not_leader, busy, command_too_large,
+  /// leadership_transfer_in_progress (nothing happened); leadership_lost, shutdown (see outcome).
   Future<Applied> apply(SharedBytes command);
   Future<Applied> apply(CommandWithExtensions command);
   /// Applies several commands with one wake of the loop and one append. Commands for which the
@@ -167,9 +167,9 @@ class Raft {
   [[nodiscard]] Subscription observe_all(Fn<void(const AnyEvent&)> callback);
 
   /// Leaves the cluster. A leader first tries to transfer its leadership, for at most three
-  /// election timeouts. Completes after every open future, once the lanes are idle: until then they
-  /// use the stores. A disk or a state machine that hangs delays this future, and those of queries
-  /// that are on the fsm lane already.
+  /// election timeouts; with forwarding it then answers followers for 100 ms. Completes after every
+  /// open future, once the lanes are idle: until then they use the stores. A disk or a state
+  /// machine that hangs delays this future, and those of queries that are on the fsm lane already.
   Future<void> shutdown();
   /// Completes with the reason when the node stops by itself, usually a disk error. Errors:
   /// shutdown, if it was shut down, also by Config::shutdown_on_remove.

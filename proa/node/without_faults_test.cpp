@@ -93,6 +93,24 @@ TEST_P(WithoutFaults, NoCommandFailsWhenTheLeaderIsRemoved) {
   call_servers(leader, [&] { expect_success(raft(leader).remove_server(server(leader).id, {})); });
 }
 
+TEST_P(WithoutFaults, ALeaderThatLeavesRefusesItsOwnWaitingCommandsAtOnce) {
+  found_with([](SimClusterOptions& options) {
+    slow_network(options);
+    options.config.shutdown_on_remove = false;
+  });
+  for (const Errc code : {Errc::not_leader, Errc::shutdown}) {
+    const std::size_t leader = wait_for_leader();
+    code == Errc::shutdown ? expect_success(raft(leader).shutdown())
+                           : expect_success(raft(leader).remove_server(server(leader).id, {}));
+    run_for(1ms);
+    const auto command = watch(raft(leader).apply(bytes_of(std::int64_t{1})));
+    run_for(500ms);
+    ASSERT_TRUE(*command && !**command);
+    EXPECT_EQ((*command)->error().code, code);
+    EXPECT_EQ((*command)->error().outcome, Outcome::not_executed);
+  }
+}
+
 TEST_P(WithoutFaults, AFollowerLearnsThatItsRemovalIsCommitted) {
   found_with(slow_network);
   const std::size_t gone = follower(wait_for_leader());
