@@ -33,8 +33,8 @@ std::string describe_loss(const ServerId& peer, LogIndex matched, LogIndex last_
 }  // namespace
 
 /// Keeps one Progress for each other server of the latest configuration, voter or not. A removed
-/// server stays without a vote until it is told that its removal is committed. Of
-/// a server at a new address nothing is known yet.
+/// server stays without a vote until it is told that its removal is committed. Of a server at a
+/// new address nothing is known yet.
 void Consensus::update_peers(Instant now, Leader& leader) {
   std::vector<Progress> peers;
   for (const Server& server : latest().servers) {

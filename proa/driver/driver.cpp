@@ -285,16 +285,8 @@ void Driver::carry_out(core::Effects& effects) {
     forwarders_->calls.send(forwarders_->commands.leader(), view_.term);
   }
   queries_.start_next(applier_.applied());
-  for (const core::Incident& incident : effects.incidents) {
-    listener_->on_incident(incident);
-    if (forwarders_ && incident.kind == core::Incident::Kind::commit_contradicted) {
-      // The entries that the forwarded calls wait for will be refused too.
-      const Error why{
-          .code = Errc::protocol_error, .outcome = Outcome::unknown, .detail = incident.detail};
-      forwarders_->commands.fail_placed(why);
-      forwarders_->calls.fail_answered(why);
-    }
-  }
+  for (const core::Incident& incident : effects.incidents)
+    report(incident);
   for (const ProtocolEvent& event : effects.events)
     listener_->on_event(event);
   if (effects.removed) leave_when_applied();
@@ -303,6 +295,16 @@ void Driver::carry_out(core::Effects& effects) {
   for (const PeerProgress& peer : view_.peers)
     unneeded = std::min(unneeded, peer.match_index);
   log_cache_.release(unneeded);
+}
+
+void Driver::report(const core::Incident& incident) {
+  listener_->on_incident(incident);
+  if (!forwarders_ || incident.kind != core::Incident::Kind::commit_contradicted) return;
+  // The entries that the forwarded calls wait for will be refused too.
+  const Error why{
+      .code = Errc::protocol_error, .outcome = Outcome::unknown, .detail = incident.detail};
+  forwarders_->commands.fail_placed(why);
+  forwarders_->calls.fail_answered(why);
 }
 
 void Driver::apply_next() {

@@ -123,6 +123,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void measure_progress(Instant now);
   void measure_turn();
   void carry_out(core::Effects& effects);
+  void report(const core::Incident& incident);
   void apply_next();
   void append(const std::vector<core::Appended>& appended);
   void append(const EntryView& entries);
