@@ -25,7 +25,7 @@ std::shared_ptr<PeerLink> PeerLinks::connect(const Server& server) {
   return std::make_shared<PeerLink>(std::move(parts), around_, server, transport_->connect(server));
 }
 
-/// Until its removal is committed, the leader still sends entries to the server.
+/// The leader sends entries to a removed server until it has told it of the commit of its removal.
 void PeerLinks::follow(const core::View& view) {
   const ConfigurationAt& latest = view.latest_configuration;
   const ConfigurationAt& committed = view.committed_configuration;

@@ -43,9 +43,9 @@ struct Config : ReloadableConfig {
   /// Time between two AppendEntries to an idle follower, at least 1 ms. They carry the commit
   /// index, so a follower may apply an entry this much later than the leader.
   Duration commit_timeout = std::chrono::milliseconds{50};
-  /// A leader that hears from no majority for so long steps down; 5 ms .. heartbeat_timeout. It
-  /// must be well above twice commit_timeout or a fifth of heartbeat_timeout, or an idle leader
-  /// does so.
+  /// A leader that hears from no majority for so long steps down; 5 ms .. heartbeat_timeout.
+  /// An idle leader sends something after twice commit_timeout or a fifth of heartbeat_timeout,
+  /// whichever is shorter. Keep the lease well above that time.
   Duration leader_lease_timeout = std::chrono::milliseconds{500};
   std::size_t append_entries_max = 1024;                ///< entries per AppendEntries, 1 .. 1024
   std::size_t append_bytes_max = std::size_t{1} << 20;  ///< bytes per AppendEntries; one entry fits

@@ -24,7 +24,7 @@ constexpr std::size_t kRefusedMax = 32;
 /// More than all of these: a long log needs one file for each segment.
 constexpr rlim_t kFilesWanted = 65'536;
 
-/// How many clients fit into the limit on open files, which is raised as far as this process may.
+/// How many clients fit into the limit on open files, which is raised towards kFilesWanted.
 std::size_t clients_max() {
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return kClientsMax;
