@@ -9,7 +9,7 @@ namespace proa {
 
 /// A value with the mutex that guards it. Do no I/O and run no callbacks inside `with`. Threads:
 /// any.
-template <class T>
+template <class T, class Mutex = std::mutex>
 class Guarded {
  public:
   Guarded() = default;
@@ -39,8 +39,12 @@ class Guarded {
   }
 
  private:
-  mutable std::mutex mutex_;  ///< guards value_
+  mutable Mutex mutex_;  ///< guards value_
   T value_ = {};
 };
+
+/// The thread that is inside `with` may call it again.
+template <class T>
+using ReentrantGuarded = Guarded<T, std::recursive_mutex>;
 
 }  // namespace proa

@@ -4,39 +4,35 @@
 
 namespace proa {
 
-void BytePipe::wake(Waiting waiting) {
-  if (waiting.where != nullptr) waiting.where->post(std::move(waiting.callback));
+void BytePipe::wake(Waiting& waiting) {
+  Waiting woken = std::exchange(waiting, {});
+  if (woken.where != nullptr) woken.where->post(std::move(woken.callback));
 }
 
 bool BytePipe::try_push(SharedBytes chunk) {
-  Waiting consumer;
-  const bool taken = state_.with([&](State& state) {
+  return state_.with([&](State& state) {
     PROA_ASSERT(!state.end.has_value());
     if (state.stopped.has_value() || state.chunks.size() >= kChunksMax) return false;
     state.chunks.push_back(std::move(chunk));
-    consumer = std::exchange(state.consumer, {});
+    wake(state.consumer);
     return true;
   });
-  wake(std::move(consumer));
-  return taken;
 }
 
 void BytePipe::finish(std::optional<Error> error) {
   Waiting producer;  // dropped: the caller may be destroyed before the next chunk is pulled
-  wake(state_.with([&](State& state) {
+  state_.with([&](State& state) {
     if (!state.end.has_value()) state.end = End{std::move(error)};
     producer = std::exchange(state.producer, {});
-    return std::exchange(state.consumer, {});
-  }));
+    wake(state.consumer);
+  });
 }
 
 void BytePipe::when_pushable(Executor& where, Fn<void()> callback) {
-  Waiting waiting{&where, std::move(callback)};
-  wake(state_.with([&](State& state) {
-    if (state.chunks.size() < kChunksMax || state.stopped.has_value()) return std::move(waiting);
-    state.producer = std::move(waiting);
-    return Waiting{};
-  }));
+  state_.with([&](State& state) {
+    state.producer = {&where, std::move(callback)};
+    if (state.chunks.size() < kChunksMax || state.stopped.has_value()) wake(state.producer);
+  });
 }
 
 std::optional<Error> BytePipe::stopped() const {
@@ -44,38 +40,31 @@ std::optional<Error> BytePipe::stopped() const {
 }
 
 BytePipe::Pulled BytePipe::try_pull() {
-  Waiting producer;
-  Pulled pulled = state_.with([&](State& state) {
+  return state_.with([](State& state) {
     if (state.chunks.empty()) return Pulled{.end = state.end};
     Pulled chunk{.chunk = std::move(state.chunks.front())};
     state.chunks.pop_front();
-    producer = std::exchange(state.producer, {});
+    wake(state.producer);
     return chunk;
   });
-  wake(std::move(producer));
-  return pulled;
 }
 
 void BytePipe::when_pullable(Executor& where, Fn<void()> callback) {
-  Waiting waiting{&where, std::move(callback)};
-  wake(state_.with([&](State& state) {
+  state_.with([&](State& state) {
+    state.consumer = {&where, std::move(callback)};
     const bool ended = state.end.has_value() || state.stopped.has_value();
-    if (!state.chunks.empty() || ended) return std::move(waiting);
-    state.consumer = std::move(waiting);
-    return Waiting{};
-  }));
+    if (!state.chunks.empty() || ended) wake(state.consumer);
+  });
 }
 
 void BytePipe::stop(Error reason) {
-  Waiting consumer;
   std::deque<SharedBytes> dropped;
-  wake(state_.with([&](State& state) {
+  state_.with([&](State& state) {
     if (!state.stopped.has_value()) state.stopped = std::move(reason);
     dropped = std::exchange(state.chunks, {});
-    consumer = std::exchange(state.consumer, {});
-    return std::exchange(state.producer, {});
-  }));
-  wake(std::move(consumer));
+    wake(state.producer);
+    wake(state.consumer);
+  });
 }
 
 }  // namespace proa

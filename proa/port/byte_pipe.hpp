@@ -14,8 +14,8 @@ namespace proa {
 
 /// Moves a stream of bytes between the loop and a lane: one producer, one consumer, at most
 /// kChunksMax chunks in between. Neither side blocks. The producer must call finish before it is
-/// destroyed, the consumer stop. Threads: one for each side; stop from any thread, as long as the
-/// executors of both callbacks exist.
+/// destroyed, the consumer stop. After that call the other side posts nothing to its executor.
+/// Threads: one for each side; stop from any thread.
 class BytePipe {
  public:
   static constexpr std::size_t kChunksMax = 4;
@@ -54,9 +54,11 @@ class BytePipe {
     Waiting producer = {};
     Waiting consumer = {};
   };
-  static void wake(Waiting waiting);
+  static void wake(Waiting& waiting);
 
-  Guarded<State> state_;
+  /// Callbacks are posted under the lock, so that finish and stop wait for a post of the other
+  /// side. An executor that drops a callback may thereby call the pipe again.
+  ReentrantGuarded<State> state_;
 };
 
 }  // namespace proa
