@@ -185,10 +185,12 @@ void Consensus::append_failed(Instant now, const PeerId& to, const Sent& what) {
   begin_backoff(now, *peer);
 }
 
+/// The first pause is short, as hashicorp/raft's failureWait: a majority may need this peer, and
+/// one connection may have failed. A snapshot costs more to repeat.
 void Consensus::begin_backoff(Instant now, Progress& peer) {
+  const Duration first = options_.heartbeat_timeout / (peer.catches_up_from ? 10 : 100);
   const unsigned doublings = std::min(peer.failures, kBackoffDoublingsMax);
-  const Duration pause =
-      multiplied(random_.timeout(options_.heartbeat_timeout / 10), 1U << doublings);
+  const Duration pause = multiplied(random_.timeout(first), 1U << doublings);
   ++peer.failures;
   peer.backoff_until = now + std::min(pause, options_.heartbeat_timeout);
 }

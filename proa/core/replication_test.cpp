@@ -187,7 +187,7 @@ TEST(Replication, BacksOffFromAPeerThatFails) {
   Sent sent = elect(server)[0];
   Instant now = late();
   Duration rest = {};
-  for (int i = 0; i < 6; ++i) {
+  for (int i = 0; i < 9; ++i) {
     server.step(now, RequestFailed{.to = b, .what = sent});
     EXPECT_FALSE(next_to(server, b));
     const Instant failed_at = now;
@@ -202,6 +202,7 @@ TEST(Replication, BacksOffFromAPeerThatFails) {
     }
     EXPECT_EQ(send->prev, (LogPosition{{1}, {1}}));
     rest = now - failed_at;
+    EXPECT_LE(rest, 20ms * (1 << i)) << "a majority may need this peer";
     sent = carry_out(server, *send, now);
   }
   EXPECT_GE(rest, 900ms);

@@ -144,8 +144,9 @@ TEST_F(DriverSnapshots, ThatFailedAreNotRepeatedAtOnce) {
     commit_one();
   fsm->write_fails = false;
   commit_one();
+  run_for(4s);
   EXPECT_EQ(stored(), 0U);
-  run_for(5s);
+  run_for(3s);  // the first turn after the pause
   EXPECT_EQ(stored(), 1U);
 }
 
