@@ -207,7 +207,7 @@ class Consensus {
   bool may_change_configuration(const Leader& leader) const;
   void begin_waiting_changes(Instant now);
   void begin_change(Instant now, Leader& leader, ChangeRequested change);
-  bool has_caught_up(const Progress& peer) const;
+  bool has_caught_up(Instant now, const Progress& peer) const;
   bool must_catch_up_first(Instant now, const Leader& leader, const ChangeRequested& change) const;
   bool may_get_vote(Instant now, const Leader& leader, const Progress& added) const;
   void give_vote_if_due(Instant now, Leader& leader, const Progress& peer);

@@ -130,7 +130,7 @@ bool Consensus::may_get_vote(Instant now, const Leader& leader, const Progress& 
   const auto answers = [&](const Progress& peer) {
     return now - peer.last_contact <= options_.leader_lease_timeout;
   };
-  if (!added.is_unreachable) return has_caught_up(added) && answers(added);
+  if (!added.is_unreachable) return has_caught_up(now, added) && answers(added);
   const auto others = std::ranges::count_if(leader.peers, [&](const Progress& peer) {
     return has_vote(peer.server.id) && answers(peer);
   });
@@ -138,7 +138,9 @@ bool Consensus::may_get_vote(Instant now, const Leader& leader, const Progress& 
   return (latest().voters() + 1) / 2 < answering;
 }
 
-bool Consensus::has_caught_up(const Progress& peer) const {
+/// Under load a distant server always lacks the entries of one round trip, however many they are.
+bool Consensus::has_caught_up(Instant now, const Progress& peer) const {
+  if (peer.keeps_pace && now - peer.goal_set_at <= options_.election_timeout) return true;
   return LogIndex{} < peer.match_index &&
          last_index() <= peer.match_index + options_.append_entries_max;
 }

@@ -134,6 +134,25 @@ TEST(Membership, ANewVoterCountsOnceItHasCaughtUp) {
   EXPECT_EQ(std::get<OwnEntries>(second.appended[0]).first_proposal, ProposalId{7});
 }
 
+// Thesis §4.2.1. The leader takes 5000 commands during each round trip to d.
+TEST(Membership, ANewVoterThatLagsUnderLoadCountsAfterARoundWithinAnElectionTimeout) {
+  Consensus server = leader(voters({a}));
+  Instant now = late();
+  server.step(now, change(ChangeKind::add_voter, d, "d:1"));
+  for (const Duration round_trip : {1500ms, 1500ms, 1500ms, 100ms, 100ms}) {
+    EXPECT_FALSE(server.view().latest_configuration.configuration.has_vote(d));
+    const Effects effects = server.take_effects();
+    const Sent sent = carry_out(server, effects.entries_now.at(0), now);
+    server.step(now, Persisted{effects.write->ticket});
+    server.step(now, Proposed{.first = {100}, .count = 5000});
+    now = now + round_trip;
+    server.step(now, acknowledged(d, sent));
+    if (server.view().latest_configuration.configuration.has_vote(d)) break;
+  }
+  EXPECT_TRUE(server.view().latest_configuration.configuration.has_vote(d));
+  EXPECT_GT(now, late() + 4500ms);
+}
+
 TEST(Membership, ANonvoterThatMovesGetsNoVoteBeforeItAnswersAtItsNewAddress) {
   Configuration before = voters({a});
   before.servers.push_back(nonvoter(d));

@@ -34,6 +34,10 @@ struct Progress {
   /// Set from the sending of a snapshot until the peer is at most trailing_logs behind or cannot be
   /// reached: compaction keeps the entries after this one.
   std::optional<LogIndex> catches_up_from = {};
+  /// A round of thesis §4.2.1: the end of the leader's log when the peer reached the last goal.
+  LogIndex goal = {};
+  Instant goal_set_at = {};
+  bool keeps_pace = false;       ///< it reached the last goal within an election timeout
   LogIndex awaited_commit = {};  ///< see CommitAwaited
 
   // Each of these delays the next append.
@@ -59,7 +63,7 @@ struct Progress {
     generation = new_generation;
     mode = new_mode;
     next_index = from;
-    waits_for_driver = is_in_flight = false;
+    waits_for_driver = is_in_flight = keeps_pace = false;
   }
 
   /// Writes into an earlier report, whose memory is used again.

@@ -60,6 +60,8 @@ Progress Consensus::new_progress(Instant now, const Server& server) {
           .generation = next_generation(),
           .next_index = next(last_index()),
           .last_contact = now,
+          .goal = last_index(),
+          .goal_set_at = now,
           .heartbeat_at = now,
           .idle_append_at = now + random_.timeout(options_.commit_timeout)};
 }
@@ -250,6 +252,11 @@ void Consensus::append_accepted(Instant now, Progress& peer, LogIndex last) {
     const std::uint64_t behind = last_index().value - peer.match_index.value;
     const bool has_caught_up = behind <= options_.trailing_logs;
     peer.catches_up_from = has_caught_up ? std::nullopt : std::optional{peer.match_index};
+  }
+  if (peer.goal <= peer.match_index) {
+    peer.keeps_pace = now - peer.goal_set_at <= options_.election_timeout;
+    peer.goal = last_index();
+    peer.goal_set_at = now;
   }
   peer.clear_failures();
   send_timeout_now_if_ready(now);
