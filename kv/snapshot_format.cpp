@@ -109,8 +109,8 @@ Result<void> read_record(ByteReader& from, StoredState& into) {
   }
   PROA_TRY(const ByteView key, from.string(kKeyBytesMax));
   PROA_TRY(const ByteView value, from.string(kValueBytesMax));
-  into.table.put(key, {.value = SharedBytes::copy_of(value), .modified = LogIndex{modified}},
-                 UnixTime{static_cast<std::int64_t>(deadline)});
+  into.table.load(key, {.value = SharedBytes::copy_of(value), .modified = LogIndex{modified}},
+                  UnixTime{static_cast<std::int64_t>(deadline)});
   return {};
 }
 
@@ -160,13 +160,16 @@ Result<void> write_snapshot(const TableImage& image, std::optional<UnixTime> log
     bytes.fixed32(key.hash);
   }
   for (const auto& shard : image.shards()) {
-    for (const auto& [key, item] : shard->items) {
-      bytes.byte(kString);
-      bytes.number(item.modified.value);
-      if (log_time) bytes.number(static_cast<std::uint64_t>(shard->deadline_of(key).milliseconds));
-      bytes.string(view_of(key.text));
-      bytes.string(item.value);
-      if (bytes.size() >= kBlockBytes) PROA_TRY(write_block(bytes, chain, sink));
+    for (const Shard::Slot& slot : shard->slots) {
+      for (const auto& [key, item] : slot.bucket->items) {
+        bytes.byte(kString);
+        bytes.number(item.modified.value);
+        if (log_time)
+          bytes.number(static_cast<std::uint64_t>(slot.bucket->deadline_of(key).milliseconds));
+        bytes.string(view_of(key.text));
+        bytes.string(item.value);
+        if (bytes.size() >= kBlockBytes) PROA_TRY(write_block(bytes, chain, sink));
+      }
     }
   }
   if (bytes.size() > 0) PROA_TRY(write_block(bytes, chain, sink));
@@ -188,6 +191,7 @@ Result<StoredState> read_snapshot(ByteSource& source) {
                                    " keys, its header says " + std::to_string(header.keys) +
                                    "; it is damaged: use an older one");
   }
+  state.table.end_load();
   return state;
 }
 

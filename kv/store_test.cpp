@@ -154,7 +154,7 @@ TEST(Store, ARenamedOrCopiedKeyTakesItsDeadlineAlong) {
 
 TEST(Store, FreesTheMemoryOfAllKeysWithTheNextEntries) {
   Store store;
-  for (int key = 0; key < 3000; ++key) {
+  for (int key = 0; key < 30000; ++key) {
     const std::string name = std::to_string(key);
     apply(store, set(name, "v"));
   }

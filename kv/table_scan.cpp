@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -28,6 +29,30 @@ std::uint32_t hash_at(std::uint64_t position) {
          static_cast<std::uint32_t>(shard_at(position));
 }
 
+/// Calls `visit(bucket, key)` for the keys from `position` on, until it returns false.
+void visit_keys(const Shards& shards, std::uint64_t position, const auto& visit) {
+  for (; position < kScanEnd; position = std::uint64_t{shard_at(position) + 1} << kInShardBits) {
+    const KeyView first = KeyView::before_all_with(hash_at(position));
+    for (const Shard::Slot& slot : shards[shard_at(position)]->slots_from(first.hash)) {
+      const auto& items = slot.bucket->items;
+      for (auto at = items.lower_bound(first); at != items.end(); ++at)
+        if (!visit(*slot.bucket, at->first)) return;
+    }
+  }
+}
+
+/// The key that has `rank` keys before it. The table has more keys than that.
+std::pair<const Bucket&, const StoredKey&> key_at(const Shards& shards, std::uint64_t rank) {
+  const auto* shard = shards.data();
+  for (; rank >= (*shard)->keys; ++shard)
+    rank -= (*shard)->keys;
+  auto slot = (*shard)->slots.begin();
+  for (; rank >= slot->bucket->items.size(); ++slot)
+    rank -= slot->bucket->items.size();
+  const Bucket& bucket = *slot->bucket;
+  return {bucket, std::next(bucket.items.begin(), static_cast<std::ptrdiff_t>(rank))->first};
+}
+
 StepReply page(std::uint64_t next, std::vector<Part> keys) {
   Parts reply;
   reply.all.reserve(keys.size() + 3);
@@ -53,24 +78,29 @@ StepReply TableReader::scan(const Query& query) {
   std::size_t seen = 0;
   std::size_t bytes = 0;
   std::uint32_t last_hash = 0;
-  for (auto position = static_cast<std::uint64_t>(query.numbers[0]); position < kScanEnd;
-       position = std::uint64_t{shard_at(position) + 1} << kInShardBits) {
-    const Shard& shard = *table_.shards()[shard_at(position)];
-    auto at = shard.items.lower_bound(KeyView{std::string_view{}, hash_at(position)});
-    for (; at != shard.items.end(); ++at) {
-      const StoredKey& key = at->first;
-      // Keys with the same hash have the same position, so one step returns all of them.
-      const bool is_full = seen >= keys_max || bytes >= kScannedBytesMax;
-      if (is_full && key.hash != last_hash) return page(position_of(key.hash), std::move(found));
-      ++seen;
-      last_hash = key.hash;
-      const bool is_wanted = fits(query.pattern, key);
-      if (work_left_ == 0) return too_much_work();
-      if (!is_wanted || !is_live(shard.deadline_of(key))) continue;
+  std::optional<StepReply> ended;
+  const auto from = static_cast<std::uint64_t>(query.numbers[0]);
+  visit_keys(table_.shards(), from, [&](const Bucket& bucket, const StoredKey& key) {
+    // Keys with the same hash have the same position, so one step returns all of them.
+    const bool is_full = seen >= keys_max || bytes >= kScannedBytesMax;
+    if (is_full && key.hash != last_hash) {
+      ended = page(position_of(key.hash), std::move(found));
+      return false;
+    }
+    ++seen;
+    last_hash = key.hash;
+    const bool is_wanted = fits(query.pattern, key);
+    if (work_left_ == 0) {
+      ended = too_much_work();
+      return false;
+    }
+    if (is_wanted && is_live(bucket.deadline_of(key))) {
       bytes += key.text.size();
       found.emplace_back(SharedBytes::copy_of(key.text));
     }
-  }
+    return true;
+  });
+  if (ended) return *std::move(ended);
   return page(0, std::move(found));
 }
 
@@ -81,19 +111,24 @@ StepReply TableReader::matching(const SharedBytes& pattern) {
   }
   Values found;
   std::size_t bytes = 0;
-  for (const auto& shard : table_.shards()) {
-    for (const auto& [key, item] : shard->items) {
-      const bool is_wanted = fits(pattern, key);
-      if (work_left_ == 0) return too_much_work();
-      if (!is_wanted || !is_live(shard->deadline_of(key))) continue;
-      bytes += key.text.size();
-      if (bytes > kMatchingBytesMax) {
-        return Refusal{"ERR the keys that match have more than " +
-                       std::to_string(kMatchingBytesMax) + " bytes; use SCAN"};
-      }
-      found.emplace_back(SharedBytes::copy_of(key.text));
+  std::optional<StepReply> refused;
+  visit_keys(table_.shards(), 0, [&](const Bucket& bucket, const StoredKey& key) {
+    const bool is_wanted = fits(pattern, key);
+    if (work_left_ == 0) {
+      refused = too_much_work();
+      return false;
     }
-  }
+    if (!is_wanted || !is_live(bucket.deadline_of(key))) return true;
+    bytes += key.text.size();
+    if (bytes > kMatchingBytesMax) {
+      refused = Refusal{"ERR the keys that match have more than " +
+                        std::to_string(kMatchingBytesMax) + " bytes; use SCAN"};
+      return false;
+    }
+    found.emplace_back(SharedBytes::copy_of(key.text));
+    return true;
+  });
+  if (refused) return *std::move(refused);
   return found;
 }
 
@@ -102,17 +137,8 @@ StepReply TableReader::random_key() {
   Random random{seed_};
   for (int draw = 0; draw < kDrawsMax && table_.size() > 0; ++draw) {
     if (!take_work(kShards)) return too_much_work();
-    std::uint64_t rank = random.below(table_.size());
-    for (const auto& shard : table_.shards()) {
-      if (rank >= shard->items.size()) {
-        rank -= shard->items.size();
-        continue;
-      }
-      const StoredKey& key =
-          std::next(shard->items.begin(), static_cast<std::ptrdiff_t>(rank))->first;
-      if (is_live(shard->deadline_of(key))) return SharedBytes::copy_of(key.text);
-      break;
-    }
+    const auto [bucket, key] = key_at(table_.shards(), random.below(table_.size()));
+    if (is_live(bucket.deadline_of(key))) return SharedBytes::copy_of(key.text);
   }
   return Nil{};
 }

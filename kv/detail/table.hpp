@@ -3,57 +3,14 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
-#include <map>
 #include <memory>
-#include <set>
-#include <string>
-#include <string_view>
-#include <utility>
-#include <vector>
 
+#include "kv/detail/cleared_keys.hpp"
 #include "kv/detail/deleted_keys.hpp"
-#include "kv/unix_time.hpp"
-#include "proa/base/bytes.hpp"
-#include "proa/base/ids.hpp"
+#include "kv/detail/shard.hpp"
 
 namespace proa::kv {
 
-struct Item {
-  SharedBytes value = {};
-  LogIndex modified = {};  ///< index of the entry that last changed the value or its deadline
-};
-
-/// A key with its hash. The hash decides the shard and the order inside it, so a position in the
-/// table is a number that stays valid while keys change.
-struct KeyView {
-  std::string_view text = {};
-  std::uint32_t hash = 0;
-
-  explicit KeyView(ByteView key);
-  KeyView(std::string_view key, std::uint32_t key_hash) : text(key), hash(key_hash) {}
-};
-struct StoredKey {
-  std::string text = {};
-  std::uint32_t hash = 0;
-};
-struct KeyOrder {
-  using is_transparent = void;
-  bool operator()(const auto& a, const auto& b) const {
-    return a.hash != b.hash ? a.hash < b.hash : a.text < b.text;
-  }
-};
-
-struct Shard {
-  std::map<StoredKey, Item, KeyOrder> items = {};
-  std::map<StoredKey, UnixTime, KeyOrder> deadlines = {};  ///< of the keys that have one
-
-  /// UnixTime{}: none.
-  UnixTime deadline_of(const auto& key) const {
-    if (deadlines.empty()) return {};
-    const auto found = deadlines.find(key);
-    return found == deadlines.end() ? UnixTime{} : found->second;
-  }
-};
 inline constexpr std::size_t kShards = 1024;
 using Shards = std::array<std::shared_ptr<Shard>, kShards>;
 
@@ -79,8 +36,9 @@ class TableImage {
 };
 
 /// Keys, values and deadlines. An image copies one pointer for each shard. While an image is open,
-/// the first change to a shard copies the keys of that shard and shares the values. A shard is
-/// about a thousandth of the table, so no command waits long. Threads: one at a time.
+/// the first change to a shard copies one pointer for each of its buckets. The first change to a
+/// bucket copies its keys and shares the values. So even a batch of commands that changes every
+/// shard copies few keys. Threads: one at a time.
 class Table {
  public:
   struct Found {
@@ -94,8 +52,11 @@ class Table {
   Found find(ByteView key) const;
   /// With UnixTime{} as its deadline the key does not expire.
   void put(ByteView key, Item item, UnixTime deadline = {});
+  /// As put, for the many keys of a snapshot. No key is changed otherwise until end_load.
+  void load(ByteView key, Item item, UnixTime deadline);
+  void end_load();
   bool erase(ByteView key);
-  /// Quick: erase_due frees the memory later.
+  /// Quick: erase_due and put free the memory later.
   void clear();
   std::uint64_t size() const { return size_; }
   /// An estimate of the memory in use.
@@ -123,20 +84,22 @@ class Table {
 
  private:
   static std::size_t shard_of(KeyView key) { return key.hash % kShards; }
-  Shard& writable(std::size_t number);
-  void set_deadline(Shard& shard, KeyView key, UnixTime deadline);
+  template <class Part>
+  Part& writable(std::shared_ptr<Part>& part);
+  /// These two return the deadline that the key had, and leave `due_` as it is.
+  UnixTime store(KeyView key, Item item, UnixTime deadline);
+  UnixTime set_deadline(Bucket& bucket, KeyView key, UnixTime deadline);
+  void move_due(std::uint32_t hash, UnixTime from, UnixTime to);
 
   Shards shards_;
-  std::array<std::uint64_t, kShards> copied_at_ =
-      {};  ///< value of images_ at the last copy of each shard
   std::uint64_t size_ = 0;
   std::uint64_t bytes_ = 0;
   std::uint64_t expired_ = 0;
   DeletedKeys deleted_ = {};
   LogIndex last_change_ = {};
-  std::uint64_t images_ = 0;                                    ///< number of images made
-  std::multiset<std::pair<UnixTime, std::uint32_t>> due_ = {};  ///< deadlines and hashes of keys
-  std::vector<std::shared_ptr<Shard>> cleared_ = {};            ///< their memory is not free yet
+  std::uint64_t images_ = 0;  ///< number of images made
+  DueKeys due_ = {};
+  ClearedKeys cleared_ = {};
   std::shared_ptr<std::atomic<std::uint64_t>> open_images_;
 };
 
