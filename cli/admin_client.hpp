@@ -37,6 +37,7 @@ class AdminClient {
   /// Returns as soon as a server knows the leader. Errors: not_leader, there was none for 10 s.
   Result<Server> wait_for_leader();
   void wait(Duration time);
+  Instant now() const { return runtime_->now(); }
   Result<SharedBytes> call(const ServerAddress& to, server::CallKind kind, const SharedBytes& body,
                            Duration limit);
   /// Sends a call to the leader, again if the leadership changes within 30 s. Errors: those of

@@ -27,15 +27,17 @@ const server::ServerStatus& newest(const std::vector<const server::ServerStatus*
   });
 }
 
+const Status& status_of_leader(const ClusterView& view) {
+  return std::ranges::find(view.members, *view.leader, &MemberView::server)->status->raft;
+}
+
 /// A member may have answered later than the leader, so the leader is asked again.
 void mark_diverged(ClusterView& view, AdminClient& client) {
   if (!view.leader) return;
   const auto diverges = [](const Status& leader, const MemberView& member) {
     return member.takes_part() && diverges_from(leader, member.status->raft);
   };
-  const Status& earlier =
-      std::ranges::find(view.members, *view.leader, &MemberView::server)->status->raft;
-  if (std::ranges::none_of(view.members, std::bind_front(diverges, earlier))) return;
+  if (std::ranges::none_of(view.members, std::bind_front(diverges, status_of_leader(view)))) return;
   const auto later = client.status_at(view.leader->address);
   if (!later || later->raft.role != Role::leader || later->raft.term != view.term) return;
   for (MemberView& member : view.members)
@@ -75,6 +77,34 @@ bool diverges_from(const Status& leader, const Status& member) {
   if (member.commit_index != leader.last_log.index)
     return leader.last_log.index < member.commit_index;
   return member.last_log.term < leader.last_log.term;
+}
+
+bool keeps_up_with(const Status& leader, const Status& member) {
+  if (!member.leader || member.term < leader.term) return false;
+  // The leader of a later term may have replaced entries that were not committed.
+  const LogIndex needed = member.term == leader.term ? leader.last_log.index : leader.commit_index;
+  return needed <= member.durable_index;
+}
+
+void mark_behind(ClusterView& view, AdminClient& client) {
+  if (!view.leader) return;
+  const Status& leader = status_of_leader(view);
+  for (MemberView& member : view.members)
+    member.is_behind = member.has_own_data() && !keeps_up_with(leader, member.status->raft);
+  const Instant limit = client.now() + std::chrono::seconds{2};
+  while (std::ranges::any_of(view.members, &MemberView::is_behind) && client.now() < limit) {
+    client.wait(std::chrono::milliseconds{20});
+    std::vector<ServerAddress> addresses;
+    for (const MemberView& member : view.members)
+      if (member.is_behind) addresses.push_back(member.server.address);
+    const auto statuses = client.statuses(addresses);
+    auto later = statuses.begin();
+    for (MemberView& member : view.members) {
+      if (!member.is_behind) continue;
+      member.is_behind = !*later || !keeps_up_with(leader, (*later)->raft);
+      ++later;
+    }
+  }
 }
 
 Result<ClusterView> look_at_cluster(AdminClient& client) {

@@ -15,11 +15,13 @@ struct MemberView {
   std::optional<server::ServerStatus> status = {};
   std::string unreachable = {};  ///< why there is no status
   bool has_diverged = false;     ///< see diverges_from
+  bool is_behind = false;        ///< see mark_behind
 
-  /// Whether this member answers, with its own data, and runs Raft.
+  bool has_own_data() const { return status && status->id == server.id && !has_diverged; }
+  /// Whether this member answers, with its own data, runs Raft and keeps up.
   bool takes_part() const {
-    return status && status->id == server.id && status->raft.role != Role::shutdown &&
-           status->phase == server::ServerStatus::Phase::running && !has_diverged;
+    return has_own_data() && status->raft.role != Role::shutdown &&
+           status->phase == server::ServerStatus::Phase::running && !is_behind;
   }
 };
 
@@ -48,6 +50,14 @@ bool diverges_from(const Status& leader, const Status& member);
 
 /// Errors: those of AdminClient::any_status.
 Result<ClusterView> look_at_cluster(AdminClient& client);
+
+/// The member follows a leader, and has on its disk the log that `leader` had.
+bool keeps_up_with(const Status& leader, const Status& member);
+
+/// Marks the members that do not keep up with the leader, after waiting up to two seconds for them.
+/// Such a member answers, but cannot help to commit: it is cut off from the others, its disk hangs
+/// or is full, or it still catches up.
+void mark_behind(ClusterView& view, AdminClient& client);
 
 void print_status(const ClusterView& view);  ///< as a table
 

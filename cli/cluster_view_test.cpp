@@ -51,6 +51,25 @@ TEST(ClusterView, AMemberDivergesIfItHasCommittedWhatTheLeaderLacks) {
   EXPECT_FALSE(diverges_from(leader, at(3, 10, 10)));
 }
 
+TEST(ClusterView, AMemberKeepsUpIfItFollowsALeaderAndHasStoredItsLog) {
+  const Status leader{
+      .role = Role::leader, .term = {3}, .last_log = {{3}, {10}}, .commit_index = {9}};
+  const Status good{
+      .term = {3}, .leader = Server{}, .last_log = {{3}, {12}}, .durable_index = {10}};
+  EXPECT_TRUE(keeps_up_with(leader, good));
+  Status hung_disk = good;
+  hung_disk.durable_index = {9};
+  EXPECT_FALSE(keeps_up_with(leader, hung_disk));
+  hung_disk.term = {4};
+  EXPECT_TRUE(keeps_up_with(leader, hung_disk)) << "index 10 may have been removed";
+  Status cut_off = good;
+  cut_off.leader.reset();
+  EXPECT_FALSE(keeps_up_with(leader, cut_off));
+  Status with_former_leader = good;
+  with_former_leader.term = {2};
+  EXPECT_FALSE(keeps_up_with(leader, with_former_leader));
+}
+
 TEST(Output, AlignsColumnsAndGroupsDigits) {
   EXPECT_EQ(table({{"NAME", "LAG", "ADDRESS"}, {"n1", "12 882", "h:1"}}),
             "NAME  LAG     ADDRESS\nn1    12 882  h:1\n");

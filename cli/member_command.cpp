@@ -60,27 +60,10 @@ SharedBytes body_of(LogIndex based_on, const ServerId& id) {
   return CallWriter{}.u64(based_on.value).text(id.value).take();
 }
 
-/// The member has what was committed when the command began, or gets it within two seconds. One
-/// whose disk is too small for a snapshot answers, but cannot help to commit.
-bool keeps_up(AdminClient& client, const ClusterView& view, const MemberView& member) {
-  constexpr int kLooksMax = 20;
-  if (!view.leader) return true;
-  // Not that of the view: a server with other data may have a higher one.
-  const LogIndex committed =
-      std::ranges::find(view.members, *view.leader, &MemberView::server)->status->raft.commit_index;
-  LogIndex last = member.status->raft.last_log.index;
-  for (int look = 0; look < kLooksMax && last < committed; ++look) {
-    client.wait(std::chrono::milliseconds{100});
-    const auto status = client.status_at(member.server.address);
-    if (!status) return false;
-    last = status->raft.last_log.index;
-  }
-  return committed <= last;
-}
-
 /// Refuses the change if the voters that remain without `gone` have no quorum.
-Exit refuse_if_unsafe(AdminClient& client, const ClusterView& view, const Server& gone,
+Exit refuse_if_unsafe(AdminClient& client, ClusterView view, const Server& gone,
                       const std::string& change) {
+  mark_behind(view, client);
   std::size_t voters = 0;
   std::size_t reached = 0;
   std::string missing;
@@ -90,9 +73,8 @@ Exit refuse_if_unsafe(AdminClient& client, const ClusterView& view, const Server
     if (member.server.suffrage != Suffrage::voter || member.server.id == gone.id) continue;
     ++voters;
     if (member.has_diverged) diverged = name_of(member.server.id);
-    const bool is_there =
-        member.status && member.status->id == member.server.id && !member.has_diverged;
-    if (is_there && !keeps_up(client, view, member)) {
+    const bool is_there = member.has_own_data();
+    if (member.is_behind) {
       behind = name_of(member.server.id);
       continue;
     }
@@ -107,7 +89,7 @@ Exit refuse_if_unsafe(AdminClient& client, const ClusterView& view, const Server
   }
   if (!behind.empty()) {
     return report(Exit::refused, change + " would stop all writes: " + behind + " lags",
-                  "wait until it has caught up; if its LAG in proa status stays, see its log");
+                  "wait until proa status shows it as healthy; if it stays behind, see its log");
   }
   return report(Exit::refused,
                 change + " would leave " + std::to_string(voters) + " voters, of which " +

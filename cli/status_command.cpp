@@ -46,6 +46,7 @@ std::string_view role_of(const MemberView& member) {
 std::string state_of(const MemberView& member) {
   if (!member.status) return "unreachable";
   if (member.has_diverged) return "diverged";
+  if (member.is_behind) return "behind";
   return member.status->id == member.server.id ? "healthy" : "replaced";
 }
 
@@ -115,7 +116,8 @@ void print_json(const ClusterView& view) {
 }
 
 Exit show_status(const ClusterOptions& options) {
-  return with_cluster(options, [&](AdminClient&, const ClusterView& view) {
+  return with_cluster(options, [&](AdminClient& client, ClusterView view) {
+    mark_behind(view, client);
     options.json ? print_json(view) : print_status(view);
     return view.leader && view.has_quorum() ? Exit::ok : Exit::no_leader;
   });

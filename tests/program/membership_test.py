@@ -267,6 +267,25 @@ class Lagging(MembershipTest):
         cluster.running["n3"] = Process(cluster.command("n3"), limits=[(resource.RLIMIT_FSIZE, 1 << 20)])
         cluster.running["n3"].wait_line("a snapshot was not received")
         self.assertIn("n3 lags", cluster.change("member", "remove", "n2").stderr)
+        status = cluster.run("status").stdout
+        self.assertIn("DEGRADED   2/3 voters, survives 0 failures", status)
+        self.assertRegex(status, r"n3 +follower +behind")
+
+    def test_info_counts_only_the_followers_that_answer(self) -> None:
+        cluster = self.cluster()
+        cluster.start_all()
+
+        def wait_for(followers: int) -> None:
+            deadline = time.monotonic() + WAIT
+            while not any(f"connected_slaves:{followers}" in client("INFO", "replication") for client in clients):
+                self.assertLess(time.monotonic(), deadline)
+                self.until_answered(clients[0], "SET", "k", "v")
+
+        clients = [cluster.client(name) for name in ("n1", "n2", "n3")]
+        wait_for(2)
+        cluster.kill("n3")
+        clients.pop()
+        wait_for(1)
 
 
 class ListOfOne(MembershipTest):
