@@ -109,7 +109,7 @@ void replication_section(InfoText& info, const ReplicaStatus& status) {
   const bool leads = status.role == Role::leader;
   info.line("role", leads ? "master" : "slave");
   if (leads) {
-    info.line("connected_slaves", status.servers == 0 ? 0 : status.servers - 1);
+    info.line("connected_slaves", status.followers);
   } else {
     const auto [host, port] = parts_of(status.leader_client_address);
     info.line("master_host", host);

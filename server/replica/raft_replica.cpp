@@ -145,6 +145,10 @@ Error RaftReplica::not_leader() const {
 ReplicaStatus RaftReplica::status() const {
   const Status now = raft().status();
   const std::vector<Server>& servers = now.latest_configuration.configuration.servers;
+  const Duration silence_max = raft().reloadable_config().heartbeat_timeout;
+  const auto answers = [&](const PeerProgress& peer) {
+    return peer.match_index > LogIndex{} && peer.last_contact_age <= silence_max;
+  };
   return {.self = parts_.self,
           .role = now.role,
           .term = now.term,
@@ -159,7 +163,8 @@ ReplicaStatus RaftReplica::status() const {
           .voters = static_cast<std::size_t>(
               std::ranges::count(servers, Suffrage::voter, &Server::suffrage)),
           .expiring_keys = parts_.store->expiring_key_count(),
-          .expired_keys = parts_.store->expired_key_count()};
+          .expired_keys = parts_.store->expired_key_count(),
+          .followers = static_cast<std::size_t>(std::ranges::count_if(now.peers, answers))};
 }
 
 void RaftReplica::snapshot(Fn<void(Result<void>)> done) {

@@ -62,6 +62,7 @@ struct ReplicaStatus {
   std::size_t voters = 0;
   std::uint64_t expiring_keys = 0;  ///< keys that have a deadline
   std::uint64_t expired_keys = 0;   ///< removed since the start of the server
+  std::size_t followers = 0;        ///< of a leader: those that answered within a heartbeat timeout
 };
 
 /// The replicated store, as the Redis server uses it. Threads: the loop.
