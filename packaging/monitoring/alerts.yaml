@@ -27,7 +27,7 @@ groups:
           description: It cannot serve clients. Check its connection to the other servers.
 
       - alert: ProaLeaderChanges
-        expr: sum by (job) (increase(raft_state_leader[10m])) > 3
+        expr: round(sum by (job) (increase(raft_state_leader[10m]))) > 3
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} changed its leader {{ $value | humanize }} times in 10 minutes"
@@ -56,6 +56,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lacks {{ $value | humanize }} committed entries"
           description: It does not catch up. Check its disk, its load and its connection to the leader.
+
+      - alert: ProaServerStuck
+        expr: max by (job) (proa_commit_index) - on (job) group_right () proa_applied_index > 0 and changes(proa_applied_index[2m]) == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} applies nothing"
+          description: Its disk or its state machine may hang. Do not stop another server.
+
+      - alert: ProaNothingCommitted
+        expr: proa_last_index - proa_commit_index > 0 and proa_leads == 1 and changes(proa_commit_index[1m]) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has a leader but commits no writes"
+          description: No majority stores them. Check the disks of the followers.
 
       - alert: ProaBusy
         expr: raft_thread_main_saturation{quantile="0.9"} > 0.9

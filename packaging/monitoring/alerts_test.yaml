@@ -58,3 +58,53 @@ tests:
             exp_annotations:
               summary: n2 lacks 200k committed entries
               description: It does not catch up. Check its disk, its load and its connection to the leader.
+
+  - name: The disk of a follower hangs at 10 writes a second
+    interval: 15s
+    input_series:
+      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1x240}
+      - {series: 'proa_last_index{job="proa", instance="n1"}', values: 501+150x240}
+      - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 500+150x240}
+      - {series: 'proa_applied_index{job="proa", instance="n1"}', values: 500+150x240}
+      - {series: 'proa_applied_index{job="proa", instance="n2"}', values: 350+150x240}
+      - {series: 'proa_applied_index{job="proa", instance="n3"}', values: 500x240}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples: [{labels: '{alertname="ProaServerStuck"}', value: 1}]
+
+  - name: A leader commits nothing
+    interval: 15s
+    input_series:
+      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1x240}
+      - {series: 'proa_last_index{job="proa", instance="n1"}', values: 623x240}
+      - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 622x240}
+      - {series: 'proa_applied_index{job="proa", instance="n1"}', values: 622x240}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples: [{labels: '{alertname="ProaNothingCommitted"}', value: 1}]
+
+  - name: One write after a long pause is no fault
+    interval: 15s
+    input_series:
+      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1x60}
+      - {series: 'proa_last_index{job="proa", instance="n1"}', values: 5x39 6x20}
+      - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 5x40 6x19}
+      - {series: 'proa_applied_index{job="proa", instance="n1"}', values: 5x40 6x19}
+      - {series: 'proa_applied_index{job="proa", instance="n2"}', values: 5x41 6x18}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m15s
+        exp_samples: []
+
+  - name: A rolling restart changes the leader three times
+    interval: 15s
+    input_series:
+      - {series: 'raft_state_leader{job="proa", instance="n1"}', values: 1x44 0x7 1x20}
+      - {series: 'raft_state_leader{job="proa", instance="n2"}', values: 0x44 1x3 0x24}
+      - {series: 'raft_state_leader{job="proa", instance="n3"}', values: 0x48 1x3 0x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m7s
+        exp_samples: []
