@@ -229,9 +229,9 @@ void Driver::measure_turn() {
   const Instant now = parts_.runtime->now();
   if (!proposer_.times().idle()) proposer_.times().on_answered(now);
   state_metrics_.on_turn_end(view_, applier_.applied());
-  load_metrics_.on_fsm_work(applier_.take_work_time());
+  load_metrics_.on_fsm_work(applier_.take_work_time() + queries_.take_work_time());
   load_metrics_.on_turn_end(now, turn_requested_);
-  if (!load_metrics_.report_if_due(now) || !core_.leads()) return;
+  if (!load_metrics_.report_if_due(now, parts_.runtime->busy_time()) || !core_.leads()) return;
   const std::optional<Duration> silence = links_.longest_silence(
       view_.latest_configuration.configuration, parts_.config.leader_lease_timeout);
   if (silence) parts_.config.metrics->add_time(metric::kLastContact, *silence);

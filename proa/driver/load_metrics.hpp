@@ -8,8 +8,8 @@
 
 namespace proa::driver {
 
-/// Measures which part of the time the loop spends in turns of this server, and the state machine
-/// in its work. Threads: the loop.
+/// Measures which part of the time the loop and the state machine work. If the runtime does not
+/// measure its loop, only the turns of this server count. Threads: the loop.
 class LoadMetrics {
  public:
   static constexpr Duration kPeriod = std::chrono::seconds{1};
@@ -28,11 +28,13 @@ class LoadMetrics {
   }
   void on_fsm_work(Duration took) { fsm_busy_ += took; }
 
-  /// True once in a period; then it has reported.
-  bool report_if_due(Instant now) {
+  /// True once in a period; then it has reported. @param busy_time  see Runtime::busy_time
+  bool report_if_due(Instant now, std::optional<Duration> busy_time = {}) {
+    if (!busy_before_) busy_before_ = busy_time;
     const Duration period = now - period_begun_;
     if (period < kPeriod) return false;
     period_begun_ = now;
+    if (busy_time) loop_busy_ = *busy_time - *std::exchange(busy_before_, busy_time);
     metrics_->add_sample(metric::kMainSaturation,
                          metric_share(std::exchange(loop_busy_, {}), period));
     metrics_->add_sample(metric::kFsmSaturation,
@@ -45,6 +47,7 @@ class LoadMetrics {
   Instant period_begun_;
   std::optional<Instant> turn_begun_ = {};
   Duration loop_busy_ = {};
+  std::optional<Duration> busy_before_ = {};  ///< the runtime's, when the period began
   Duration fsm_busy_ = {};
 };
 

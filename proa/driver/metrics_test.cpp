@@ -124,6 +124,17 @@ TEST_F(Measured, LoadIsTheShareOfEachSecondInTurns) {
   EXPECT_EQ(metrics->last("raft.thread.main.saturation"), 0);
 }
 
+TEST_F(Measured, LoadIsAllWorkOfTheLoopIfTheRuntimeMeasuresIt) {
+  LoadMetrics load{metrics, t0};
+  EXPECT_FALSE(load.report_if_due(t0, 7s));
+  load.on_turn_begin(t0);
+  load.on_turn_end(t0 + 100ms, false);
+  EXPECT_TRUE(load.report_if_due(t0 + 1s, 7750ms));
+  EXPECT_EQ(metrics->last("raft.thread.main.saturation"), 0.75);
+  EXPECT_TRUE(load.report_if_due(t0 + 2s, 8s));
+  EXPECT_EQ(metrics->last("raft.thread.main.saturation"), 0.25);
+}
+
 TEST_F(DriverOfAServer, ReportsARoundAsOneWhateverItsSize) {
   become_leader();
   metrics->forget();

@@ -12,14 +12,17 @@ void Queries::start_next(LogIndex applied) {
   busy_ = true;
   fsm_lane_.post_short(lane_task(
       runtime_,
-      [batch = running_] {
+      [batch = running_, runtime = runtime_] {
+        const Instant begun = runtime->now();
         for (const std::shared_ptr<Query>& query : batch)
           query->run();
+        return runtime->now() - begun;
       },
-      lifetime_.guard([this] { finished(); })));
+      lifetime_.guard([this](Duration took) { finished(took); })));
 }
 
-void Queries::finished() {
+void Queries::finished(Duration took) {
+  work_time_ += took;
   busy_ = false;
   turn_.at_turn_end([done = take_running()] {
     for (const std::shared_ptr<Query>& query : done)

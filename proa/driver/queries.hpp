@@ -34,11 +34,12 @@ class Queries {
   All take_after(LogIndex applied) { return take_from(waiting_.upper_bound(applied)); }
   /// Takes the callers of a running batch. The queries themselves run on.
   All take_running() { return std::exchange(running_, {}); }
+  Duration take_work_time() { return std::exchange(work_time_, {}); }  ///< since the last call
 
  private:
   using Waiting = std::multimap<LogIndex, std::shared_ptr<Query>>;
   All take_from(Waiting::iterator first);
-  void finished();
+  void finished(Duration took);
 
   std::shared_ptr<Runtime> runtime_;
   LaneExecutor& fsm_lane_;
@@ -46,6 +47,7 @@ class Queries {
   Waiting waiting_;
   All running_;
   bool busy_ = false;
+  Duration work_time_ = {};
   Lifetime lifetime_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "proa/base/fn.hpp"
@@ -77,6 +78,8 @@ class Runtime {
 
   /// Whether the simulated process has crashed; its tasks and promises are dropped. Any thread.
   virtual bool ended() const { return false; }
+  /// The time that the loop has worked so far, without the tasks of lanes. Nothing: not measured.
+  virtual std::optional<Duration> busy_time() const { return std::nullopt; }
 };
 
 }  // namespace proa

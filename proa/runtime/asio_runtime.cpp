@@ -39,6 +39,7 @@ class ThreadRuntime final : private OwnContext, public LoopRuntime {
     return loop_of_this_thread == nullptr && LoopRuntime::may_block();
   }
   void wake_loop() override { sockets().wake(); }
+  std::optional<Duration> busy_time() const override { return busy_; }
 
   /// Called when the last reference goes. If that happens on the loop or on a lane, the loop
   /// finishes its turn before the runtime is destroyed.
@@ -56,6 +57,7 @@ class ThreadRuntime final : private OwnContext, public LoopRuntime {
 
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   Instant checked_at_ = {};  ///< the sockets, on the loop only
+  Duration busy_ = {};       ///< on the loop only
   bool stopping_ = false;    ///< on the loop only
   bool orphaned_ = false;    ///< on the loop only: the loop deletes the runtime after it stopped
   std::list<OsThread> threads_;
@@ -117,16 +119,19 @@ ThreadRuntime::Ends ThreadRuntime::run_turns() {
 }
 
 void ThreadRuntime::turn() {
+  Instant begun = now();
   std::size_t handlers = context().io_is_used ? run_handlers() : 0;
   const bool wait = handlers == 0 && !turn_.must_go_on();
   if (wait) {
+    if (context().io_is_used) busy_ += now() - begun;
     arm_timer();
     sockets().wait();
+    begun = now();
     turn_.posts().awake();
   }
   turns_->begin();
   if (wait) handlers = sockets().handle();
-  const Instant before = now();
+  const Instant before = wait || handlers > 0 ? now() : begun;
   const bool is_recent = wait || before - checked_at_ < kCheckEvery;
   const bool check = !is_recent || turn_.timers().earliest() <= before;
   const std::size_t found = check ? sockets().check() : 0;
@@ -135,6 +140,7 @@ void ThreadRuntime::turn() {
   if (found < SocketEvents::kEventsMax) done.drained_at = before;
   turn_.run(done);
   turns_->end();
+  busy_ += now() - begun;
 }
 
 /// OpenSSL's streams post to the io_context. Nothing else does.
