@@ -57,8 +57,8 @@ class Runtime {
   virtual WallTime wall_clock() const = 0;  ///< any thread; for Entry::appended_at only
   virtual Executor& loop() = 0;             ///< any thread may post; runs sockets, timers, protocol
   virtual std::unique_ptr<LaneExecutor> make_lane(Lane lane) = 0;  ///< its OS thread may change
-  /// Runs `task` on the loop and returns at the end of that turn; on the loop, runs it at once. Any
-  /// thread except those of the lanes.
+  /// Runs `task` on the loop and returns after that turn and two more, in which ~Raft lets the last
+  /// callbacks run; on the loop, runs it at once. Any thread except those of the lanes.
   virtual void run_on_loop(Fn<void()>& task) = 0;
   virtual bool on_loop() const = 0;  ///< any thread
   virtual bool may_block()

@@ -16,6 +16,24 @@ constexpr int kStallsPerCheck = 10;
 constexpr Duration kStallMin = std::chrono::milliseconds{1};
 constexpr Duration kStallMax = std::chrono::hours{1};
 
+constexpr int kTurnsAwaited = 3;
+constexpr Duration kStopCheckedEvery = std::chrono::milliseconds{10};
+
+struct EndedTurns {
+  std::mutex mutex;  ///< guards count
+  std::condition_variable changed;
+  int count = 0;
+};
+
+void count_turns(Runtime& runtime, const std::shared_ptr<EndedTurns>& turns) {
+  runtime.at_turn_end([&runtime, turns] {
+    const std::lock_guard lock(turns->mutex);
+    if (++turns->count < kTurnsAwaited)
+      runtime.loop().post([&runtime, turns] { count_turns(runtime, turns); });
+    turns->changed.notify_one();
+  });
+}
+
 std::string name_of(Lane lane) {
   switch (lane) {
     case Lane::log:
@@ -60,24 +78,23 @@ std::unique_ptr<LaneExecutor> LoopRuntime::make_lane(Lane lane) {
   return lanes_->make_lane(lane, watchdog_->watch(name_of(lane)));
 }
 
-/// The callbacks of futures that were ready before have then run too; ~Raft relies on that.
+/// ~Raft relies on the further turns. The callback of a call that ended just before may still be
+/// queued. It may call again; that call is refused, and its callback needs another turn. One turn
+/// leads to the next, so that an io_context does not run out of work in between.
 void LoopRuntime::run_on_loop(Fn<void()>& task) {
   if (on_loop()) return task();
   PROA_ASSERT(!LanePool::on_lane_thread());
-  std::mutex mutex;  // guards done
-  std::condition_variable ended;
-  bool done = false;
-  post([&] {
+  const auto turns = std::make_shared<EndedTurns>();
+  post([this, &task, turns] {
     task();
-    at_turn_end([&] {
-      const std::lock_guard lock(mutex);  // held while notifying: the waiter destroys `ended`
-      done = true;
-      ended.notify_one();
-    });
+    count_turns(*this, turns);
   });
-  std::unique_lock lock(mutex);
-  while (!ended.wait_for(lock, loop_checked_after_, [&] { return done; }))
+  std::unique_lock lock(turns->mutex);
+  while (!turns->changed.wait_for(lock, loop_checked_after_, [&] { return turns->count > 0; }))
     check_loop_runs();
+  const Instant limit = now() + loop_checked_after_;  // the program may run no further turn
+  while (turns->count < kTurnsAwaited && !context_.io.stopped() && now() < limit)
+    turns->changed.wait_for(lock, kStopCheckedEvery);
 }
 
 bool LoopRuntime::may_block() const { return !on_loop() && !LanePool::on_lane_thread(); }

@@ -263,6 +263,30 @@ TEST(Open, TakesCallsFromSeveralThreads) {
   EXPECT_EQ(total.value(), kThreads * kCommands);
 }
 
+/// Sends the next command from the callback of the last one, until the node has shut down.
+void keep_applying(Raft& raft, std::atomic<int>& ended) {
+  raft.apply(bytes_of(std::int64_t{1})).then([&raft, &ended](const Result<Applied>& applied) {
+    if (applied || applied.error().code != Errc::shutdown) return keep_applying(raft, ended);
+    ++ended;
+  });
+}
+
+TEST(Open, NoCallbackRunsAfterTheNodeIsDestroyed) {
+  constexpr int kCallers = 300;  // most of them are refused as busy at any moment
+  for (int run = 0; run < 10; ++run) {
+    detail::TemporaryDirectory directory;
+    std::atomic<int> ended = 0;
+    OpenOptions options = single_server(directory / "data");
+    options.config.inbox_requests_max = 4;
+    std::unique_ptr<Raft> raft = open(options, std::make_shared<Counter>()).value();
+    ASSERT_TRUE(raft->wait_leader().get());
+    for (int caller = 0; caller < kCallers; ++caller)
+      keep_applying(*raft, ended);
+    raft.reset();
+    ASSERT_EQ(ended, kCallers);
+  }
+}
+
 TEST(PeersJsonFile, IsReadFromDisk) {
   detail::TemporaryDirectory directory;
   const std::string path = directory / "peers.json";
