@@ -2,6 +2,7 @@
 
 #include <csignal>
 #include <cstddef>
+#include <initializer_list>
 #include <memory>
 #include <utility>
 
@@ -59,6 +60,9 @@ bool OsThread::start(const char* name, Fn<void()> body) {
   sigset_t all = {};
   sigset_t before = {};
   ::sigfillset(&all);
+  // A fault of this thread cannot go to another one. If it is blocked, no crash handler runs.
+  for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS})
+    ::sigdelset(&all, fault);
   ::pthread_sigmask(SIG_SETMASK, &all, &before);  // inherited by the new thread
   started_ = create_thread(thread_, argument.get());
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <csignal>
+
 #include <cstddef>
 
 namespace proa::detail {
@@ -35,6 +37,16 @@ std::size_t stack_bytes_with(std::size_t default_bytes) {
 TEST(OsThread, HasALargeStackIfTheDefaultIsSmall) { EXPECT_GE(stack_bytes_with(kMiB), 8 * kMiB); }
 
 TEST(OsThread, KeepsALargerDefaultStack) { EXPECT_GE(stack_bytes_with(16 * kMiB), 16 * kMiB); }
+
+TEST(OsThread, LeavesSignalsToTheProgramAndLetsItsCrashHandlerRun) {
+  sigset_t blocked = {};
+  OsThread thread;
+  ASSERT_TRUE(thread.start("test", [&] { ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked); }));
+  thread.join();
+  EXPECT_EQ(::sigismember(&blocked, SIGTERM), 1);
+  EXPECT_EQ(::sigismember(&blocked, SIGSEGV), 0);
+  EXPECT_EQ(::sigismember(&blocked, SIGBUS), 0);
+}
 
 }  // namespace
 }  // namespace proa::detail

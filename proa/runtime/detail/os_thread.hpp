@@ -6,9 +6,10 @@
 
 namespace proa::detail {
 
-/// A named thread that blocks all signals: they go to the threads of the embedding program, and no
-/// system call here is interrupted. The destructor joins it, or detaches it if the thread itself
-/// runs the destructor: the last reference to a runtime may go in a callback on its own loop.
+/// A named thread that blocks all signals but those of its own faults: they go to the threads of
+/// the embedding program, and no system call here is interrupted. The destructor joins it, or
+/// detaches it if the thread itself runs the destructor: the last reference to a runtime may go in
+/// a callback on its own loop.
 class OsThread {
  public:
   OsThread() = default;
