@@ -55,7 +55,8 @@ std::optional<Watchdog::Line> Watchdog::look_at(Watched& watched, const Activity
     return Line{.level = LogLevel::warn,
                 .text = activity.name() + " has been busy with one task for more than " +
                         to_string(period_ * periods) +
-                        "; other tasks wait until it ends: check its disk and its load"};
+                        "; other tasks wait until it ends. A large snapshot may take so long; "
+                        "otherwise check its disk and its load"};
   }
   watched.periods = 0;
   if (lasted == 0) return std::nullopt;
