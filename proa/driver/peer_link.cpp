@@ -130,8 +130,10 @@ void PeerLink::send_burst(const core::SendEntries& entries, EntryView view) {
     view = view.sub({.first = next(last.index), .last = view.last_index()});
   }
   if (requests == 0) return wait_for_room(entries.generation);
-  outstanding(Channel::append).back().ends_burst = true;
-  ++bursts_;
+  if (sent_up_to != entries.prev || outstanding(Channel::append).size() > kEmptyAppendsMax) {
+    outstanding(Channel::append).back().ends_burst = true;
+    ++bursts_;
+  }
   around_.turn.step(
       core::EntriesSent{.to = id_, .generation = entries.generation, .last = sent_up_to.index});
   if (sent_up_to.index < entries.entries.last) around_.turn.request_turn();
