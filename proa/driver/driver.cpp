@@ -204,10 +204,11 @@ void Driver::run_turn_end_tasks() {
 }
 
 void Driver::end_turn() {
+  if (running()) listener_->on_state(view_, applier_.applied());
   run_turn_end_tasks();
   if (!running()) return;
   callers_.on_turn_end(view_);
-  listener_->on_turn_end(view_, applier_.applied());
+  listener_->on_turn_end();
   const std::optional<LongWork> receiving = installer_.long_work();
   listener_->on_long_work(receiving ? receiving : applier_.long_work());
   measure_turn();

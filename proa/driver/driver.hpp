@@ -49,7 +49,9 @@ struct DriverParts {
 class Listener {
  public:
   virtual ~Listener() = default;
-  virtual void on_turn_end(const core::View& view, LogIndex applied) = 0;
+  /// Before the futures of a turn complete, so that their callers see this state.
+  virtual void on_state(const core::View& view, LogIndex applied) = 0;
+  virtual void on_turn_end() {}                                          ///< after those futures
   virtual void on_long_work(const std::optional<LongWork>& /*work*/) {}  ///< after each turn
   virtual void on_incident(const core::Incident& incident) = 0;
   virtual void on_event(const ProtocolEvent& event) = 0;

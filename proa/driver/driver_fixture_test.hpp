@@ -15,7 +15,7 @@
 namespace proa::driver {
 
 struct RecordingListener final : Listener {
-  void on_turn_end(const core::View& now, LogIndex) override {
+  void on_state(const core::View& now, LogIndex) override {
     view = now;
     ++turns;
   }

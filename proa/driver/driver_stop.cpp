@@ -107,7 +107,10 @@ void Driver::publish_last_view() {
     last.leader.reset();
     last.peers.clear();
   }
-  at_turn_end([this, last = std::move(last)] { listener_->on_turn_end(last, applier_.applied()); });
+  at_turn_end([this, last = std::move(last)] {
+    listener_->on_state(last, applier_.applied());
+    listener_->on_turn_end();
+  });
 }
 
 void Driver::shut_down(Promise<void> done) {

@@ -86,16 +86,20 @@ void Subscription::end() {
   publisher_.reset();
 }
 
-void Publisher::on_turn_end(const core::View& view, LogIndex applied) {
+void Publisher::on_state(const core::View& view, LogIndex applied) {
   // A leader that is elected again may be a new process, with another published text.
   const bool is_new_term = view.leader && view.term != known_.term;
-  const Changes changes{.leader = is_new_term || !is_known(known_.leader, view),
+  const Changes changes{.leader = has_news_ || is_new_term || !is_known(known_.leader, view),
                         .configurations = revision_ != view.configurations_revision};
   revision_ = view.configurations_revision;
   status_.with([&](Status& status) { update(status, view, applied, changes); });
-  const bool same_role = known_.role == role_of(view.role);
-  if (same_role && !changes.leader && !changes.configurations) return;
+  has_news_ = known_.role != role_of(view.role) || changes.leader || changes.configurations;
+}
+
+void Publisher::on_turn_end() {
+  if (!std::exchange(has_news_, false)) return;
   const Status now = status_.copy();
+  const bool is_new_term = now.leader && now.term != known_.term;
   const Known before = std::exchange(known_, {.role = now.role,
                                               .term = now.term,
                                               .leader = now.leader,

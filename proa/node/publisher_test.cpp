@@ -15,7 +15,8 @@ struct Publishing : ::testing::Test {
     core::View view;
     view.term = term;
     view.leader = {.id = {leader}, .address = {leader}};
-    publisher->on_turn_end(view, {});
+    publisher->on_state(view, {});
+    publisher->on_turn_end();
   }
 
   testing::Scheduler scheduler{1};

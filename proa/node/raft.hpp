@@ -159,7 +159,8 @@ class Raft {
   /// For new certificates or addresses, as CloseStreams of hashicorp/raft, if the transport can.
   void drop_connections();
 
-  Status status() const;  ///< a copy of the last turn; never waits for the loop
+  /// A copy of the last turn, made before its futures complete. Never waits for the loop.
+  Status status() const;
   /// Calls `callback` on the loop at the end of a turn. It must return quickly.
   [[nodiscard]] Subscription observe(Fn<void(const Event&)> callback);
   /// As observe, for every kind of event. The first three events are the present role, leader and

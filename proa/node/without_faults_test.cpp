@@ -63,6 +63,29 @@ TEST_P(WithoutFaults, NoCallFails) {
   call_servers();
 }
 
+TEST_P(WithoutFaults, TheStatusIsNotOlderThanAResult) {
+  found_with([](SimClusterOptions&) {});
+  Raft& server = raft(wait_for_leader());
+  std::optional<bool> is_in_status;
+  server.apply(bytes_of(std::int64_t{1})).then([&](const Result<Applied>& applied) {
+    is_in_status = applied && applied->index <= server.status().applied_index;
+  });
+  run_for(1s);
+  EXPECT_EQ(is_in_status, true);
+}
+
+TEST_P(WithoutFaults, ACommandTakesOneRoundTripToDistantServers) {
+  found_with([](SimClusterOptions& options) {
+    options.network.delay_min = options.network.delay_max = 100ms;
+  });
+  const std::size_t leader = wait_for_leader();
+  for (int command = 0; command < 20; ++command) {
+    expect_success(raft(leader).apply(bytes_of(std::int64_t{1})));
+    EXPECT_TRUE(run_until([this] { return open == 0; }, 220ms)) << command;
+    run_for(330ms);
+  }
+}
+
 TEST_P(WithoutFaults, NoCallFailsWithTheShortestWaitForALeader) {
   found_with([](SimClusterOptions& options) { options.config.leader_wait = 1ms; });
   call_servers();

@@ -22,7 +22,8 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
   Publisher(std::shared_ptr<Runtime> runtime, std::shared_ptr<Logger> logger)
       : runtime_(std::move(runtime)), logger_(std::move(logger)) {}
 
-  void on_turn_end(const core::View& view, LogIndex applied) override;
+  void on_state(const core::View& view, LogIndex applied) override;
+  void on_turn_end() override;
   void on_long_work(const std::optional<LongWork>& work) override;
   void on_incident(const core::Incident& incident) override;
   void on_event(const ProtocolEvent& event) override;
@@ -67,6 +68,7 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
   Guarded<Observers> observers_;
   Guarded<End> end_;
   Known known_ = {};
+  bool has_news_ = false;                ///< the status may differ from `known_`
   Instant work_due_ = Instant::never();  ///< the next report; never: there is no work
   std::uint64_t work_reports_ = 0;
   std::uint64_t revision_ = 0;  ///< of the configurations in the status
