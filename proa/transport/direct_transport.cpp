@@ -181,7 +181,7 @@ DirectTransport::DirectTransport(std::shared_ptr<DirectNetwork> network,
       options_(std::move(options)),
       outbox_(std::make_shared<DirectOutbox>(network_->delivery_)) {}
 
-DirectTransport::~DirectTransport() { stop(); }
+DirectTransport::~DirectTransport() { stop_listening(); }
 
 std::shared_ptr<Runtime> DirectTransport::runtime() { return runtime_; }
 
@@ -195,10 +195,17 @@ Result<void> DirectTransport::start(TransportEvents& events) {
     return fail(Errc::invalid_config, "another server listens at " + options_.address.value +
                                           "; give every server its own address");
   }
+  outbox_->collect(true);
   return {};
 }
 
 void DirectTransport::stop() {
+  stop_listening();
+  outbox_->collect(false);
+  outbox_->flush();
+}
+
+void DirectTransport::stop_listening() {
   if (receiver_ == nullptr) return;
   receiver_->events = nullptr;
   receiver_ = nullptr;

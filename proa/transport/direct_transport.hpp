@@ -70,7 +70,7 @@ class DirectTransport final : public Transport {
  public:
   DirectTransport(std::shared_ptr<DirectNetwork> network, std::shared_ptr<Runtime> runtime,
                   DirectTransportOptions options);
-  ~DirectTransport() override;  ///< as stop()
+  ~DirectTransport() override;  ///< stops listening
   DirectTransport(const DirectTransport&) = delete;
   DirectTransport& operator=(const DirectTransport&) = delete;
 
@@ -83,6 +83,7 @@ class DirectTransport final : public Transport {
 
  private:
   friend class DirectPeer;
+  void stop_listening();
 
   std::shared_ptr<DirectNetwork> network_;
   std::shared_ptr<Runtime> runtime_;

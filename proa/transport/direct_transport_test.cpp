@@ -213,5 +213,23 @@ TEST_F(DirectTransports, EndTheReceiversStreamWithAnErrorWhenTheSenderIsDestroye
   EXPECT_TRUE(state->stopped().has_value());
 }
 
+// A node that stops refuses its open requests, and has no further turn.
+TEST_F(DirectTransports, SendRepliesWithoutAFlushOnceStopped) {
+  ask(1);
+  ask(2);
+  a.flush();
+  deliver(0);
+  deliver(1);
+  run();
+  at_b.responds[0](Reply{RequestVoteReply{.term = {1}}});
+  b.stop();
+  at_b.responds[1](Reply{RequestVoteReply{.term = {2}}});
+  ASSERT_EQ(delivery->messages.size(), 4U);
+  deliver(2);
+  deliver(3);
+  run();
+  EXPECT_EQ(heard, "1 2 ");
+}
+
 }  // namespace
 }  // namespace proa

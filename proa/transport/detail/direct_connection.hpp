@@ -14,7 +14,13 @@ class DirectOutbox {
  public:
   explicit DirectOutbox(std::shared_ptr<MessageDelivery> delivery)
       : delivery_(std::move(delivery)) {}
-  void add(DirectMessage message) { waiting_.push_back(std::move(message)); }
+  void add(DirectMessage message) {
+    waiting_.push_back(std::move(message));
+    if (!collects_) flush();
+  }
+  /// False after the transport has stopped: no flush follows then, but a sender waits for each
+  /// reply.
+  void collect(bool collects) { collects_ = collects; }
   void flush() {
     for (DirectMessage& message : std::exchange(waiting_, {}))
       delivery_->carry(std::move(message));
@@ -23,6 +29,7 @@ class DirectOutbox {
  private:
   std::shared_ptr<MessageDelivery> delivery_;
   std::vector<DirectMessage> waiting_;
+  bool collects_ = true;
 };
 
 /// The transport that listens at an address. Threads: `runtime` any, the rest its loop.
