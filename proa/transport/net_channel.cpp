@@ -167,9 +167,7 @@ Duration NetChannel::limit() const {
   return multiplied(options_.limit, 1 + open_.front().bytes / kBytesPerLimit);
 }
 
-Instant NetChannel::deadline() const {
-  return std::max(open_.front().sent_at, progress_at_) + limit();
-}
+Instant NetChannel::silent_since() const { return std::max(open_.front().sent_at, progress_at_); }
 
 void NetChannel::check_limit() {
   if (open_.empty()) return;
@@ -212,6 +210,7 @@ void NetChannel::fail(Error error) {
             error.detail + " (" + std::to_string(open_.size()) + " open requests fail)");
   disconnect();
   redial_at_ = net_->runtime->now() + backoff_.failed();
+  if (options_.on_failure) options_.on_failure();
   if (open_.empty()) return;
   give_up_open(error);
   net_->runtime->loop().post([weak = weak()] {
@@ -253,6 +252,14 @@ void NetChannel::drop(const std::string& why) {
 
 void NetChannel::drop_refusing() {
   if (stream_.is_open()) drop("the server there refuses requests; the address is resolved again");
+}
+
+// A proxy may have taken the whole request and pass it on slowly. So a request that is repeated
+// gets the whole limit.
+void NetChannel::drop_if_silent(Duration silence, const std::string& why) {
+  if (open_.empty() || !stream_.is_open() || backoff_.failing()) return;
+  note_arrived_bytes();
+  if (silent_since() + silence <= net_->runtime->now()) drop(why);
 }
 
 void NetChannel::cancel() {

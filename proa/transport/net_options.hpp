@@ -31,8 +31,10 @@ struct NetOptions {
   Duration control_limit = std::chrono::seconds{3};  ///< for the reply to a vote or heartbeat
   /// For the reply to an append, and once more for each 16 MiB of it. It begins anew while parts of
   /// the request arrive and with each reply. So a slow connection is not taken for a broken one.
+  /// If the connection for heartbeats fails too, a sixth of it counts for the first attempt.
   Duration append_limit = std::chrono::seconds{10};
   /// For each 256 KiB of a snapshot, at least once. hashicorp/raft calls the size TimeoutScale.
+  /// While the connection for heartbeats fails too, half of it without progress ends the transfer.
   Duration snapshot_limit = std::chrono::seconds{10};
   /// For the reply after the last byte of a snapshot, if this is longer: the peer restores its
   /// state machine first. The stream must notice meanwhile that the peer's machine is gone.

@@ -18,7 +18,8 @@ NetPeer::NetPeer(std::shared_ptr<NetContext> net, const Server& server)
       control_(std::make_shared<NetChannel>(
           net_, NetChannel::Options{.name = name_of("control", server_),
                                     .peer = server_,
-                                    .limit = net_->options.control_limit})),
+                                    .limit = net_->options.control_limit,
+                                    .on_failure = [this] { drop_silent_connections(); }})),
       append_(std::make_shared<NetChannel>(
           net_, NetChannel::Options{.name = name_of("append", server_),
                                     .peer = server_,
@@ -55,6 +56,16 @@ void NetPeer::send_snapshot(const InstallSnapshotRequest& request, std::shared_p
       net_, SnapshotSend::Target{.name = name_of("snapshot", server_), .peer = server_}, request,
       std::move(state), std::move(done)));
   snapshots_.back()->start();
+}
+
+/// The control channel has failed. The kernel doubles its pauses between retransmissions, so after
+/// a partition a new connection works long before an old one. A snapshot gets more time, because it
+/// would begin anew.
+void NetPeer::drop_silent_connections() {
+  const std::string why = "the server does not answer on the control channel either";
+  append_->drop_if_silent(net_->options.append_limit / 6, why);
+  if (!snapshots_.empty() && snapshots_.back()->is_silent_for(net_->options.snapshot_limit / 2))
+    cancel_snapshot(why);
 }
 
 /// Later, because the callback may send another one.

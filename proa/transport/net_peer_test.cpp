@@ -249,6 +249,30 @@ TEST_F(NetPeers, CloseAConnectionThatIsHalfOpen) {
   EXPECT_EQ(heard, "1 failed 3 ");
 }
 
+TEST_F(NetPeers, CloseASilentAppendChannelWhenTheControlChannelFails) {
+  append(1);
+  send_heartbeat();
+  runtime->advance(2s);
+  EXPECT_EQ(heard, "");
+  runtime->advance(1s);
+  EXPECT_EQ(heard, "failed ");
+  append(1);
+  send_heartbeat();
+  runtime->advance(9s);
+  EXPECT_EQ(heard, "failed ") << "both may only wait in a slow tunnel";
+}
+
+TEST_F(NetPeers, KeepAnAppendChannelThatMakesProgressWhenTheControlChannelFails) {
+  append(1);
+  append(2);
+  send_heartbeat();
+  runtime->advance(2s);
+  answer(std::get<AppendEntriesRequest>(at_b.requests[0]).entries.empty() ? 1 : 0, 1);
+  settle();
+  runtime->advance(1s);
+  EXPECT_EQ(heard, "1 ");
+}
+
 TEST_F(NetPeers, CancelADialThatHangs) {
   network.dials_hang = true;
   append(1);

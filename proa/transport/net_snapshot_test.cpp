@@ -208,6 +208,23 @@ TEST_F(NetSnapshots, HaveATimeLimitBySize) {
   EXPECT_EQ(heard, "failed failed ");
 }
 
+TEST_F(NetSnapshots, EndWhenNothingArrivesAndTheControlChannelFails) {
+  network.on_open = [](hand::Wire& wire) { wire.request.quota = 100'000; };
+  std::string text = some(10 << 20);
+  install(text.size());
+  feed(text, BytePipe::kChunkBytes);
+  settle();
+  runtime->advance(60s);
+  EXPECT_EQ(heard, "") << "the receiver may only be slow";
+  for (int failure = 0; failure < 6; ++failure) {
+    if (failure < 4) network.wires[0]->request.quota = 1000;
+    network.wires[0]->wake(*runtime);
+    send_heartbeat();
+    runtime->advance(3s);
+    EXPECT_EQ(heard, failure < 5 ? "" : "failed ") << failure;
+  }
+}
+
 // The receiver answers after it has restored its state machine.
 TEST_F(NetSnapshots, WaitForASlowRestore) {
   install(1000);

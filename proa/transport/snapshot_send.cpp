@@ -62,6 +62,15 @@ void SnapshotSend::on_limit() {
                   "; the connection is closed"});
 }
 
+bool SnapshotSend::is_silent_for(Duration silence) {
+  if (stream_ == nullptr) return false;
+  const Instant now = net_->runtime->now();
+  const std::uint64_t waiting = unsent_.bytes() + stream_->unacknowledged_bytes();
+  const std::uint64_t left = waiting == 0 ? 0 : to_pull_ + waiting;
+  if (std::exchange(left_, left) != left) left_since_ = now;
+  return left > 0 && left_since_ + silence <= now;
+}
+
 // ---- The state ----
 
 void SnapshotSend::schedule_pump() {

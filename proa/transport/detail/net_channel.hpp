@@ -24,7 +24,8 @@ class NetChannel : public Flushable, public std::enable_shared_from_this<NetChan
   struct Options {
     std::string name = {};  ///< for errors: `the append channel to n2 (10.0.0.2:7000)`
     Server peer = {};
-    Duration limit = {};  ///< for the oldest open request; see NetOptions::append_limit
+    Duration limit = {};         ///< for the oldest open request; see NetOptions::append_limit
+    Fn<void()> on_failure = {};  ///< runs inside the call that finds the connection broken
   };
 
   NetChannel(std::shared_ptr<NetContext> net, Options options);
@@ -39,6 +40,9 @@ class NetChannel : public Flushable, public std::enable_shared_from_this<NetChan
   void drop(const std::string& why);
   /// The same, if the connection is open: the server at its other end refuses requests.
   void drop_refusing();
+  /// The same, if the oldest request has made no progress for `silence`, unless the last
+  /// connection failed and this one has had no reply yet.
+  void drop_if_silent(Duration silence, const std::string& why);
   void cancel();  ///< runs every open callback with an error; nothing runs afterwards
 
  private:
@@ -68,7 +72,8 @@ class NetChannel : public Flushable, public std::enable_shared_from_this<NetChan
   void check_limit();
   void note_arrived_bytes();
   Duration limit() const;
-  Instant deadline() const;
+  Instant silent_since() const;
+  Instant deadline() const { return silent_since() + limit(); }
   void closed_by_peer(Error error);
   void fail(Error error);
   void disconnect();

@@ -97,6 +97,11 @@ struct TwoServers : ::testing::Test {
     Respond done = note();
     return to_b->send(Channel::append, Request{append_of(term, entries, bytes_each)}, done);
   }
+  void send_heartbeat() {
+    Respond done = [](const Result<Reply>&) {};
+    EXPECT_TRUE(to_b->send(Channel::control, Request{append_of(1, 0)}, done));
+    settle();
+  }
   void settle() {
     a->flush();
     b->flush();

@@ -28,6 +28,7 @@ class NetPeer final : public Peer {
 
  private:
   NetChannel& on(Channel channel);
+  void drop_silent_connections();
   void cancel_snapshot(const std::string& why);
 
   std::shared_ptr<NetContext> net_;

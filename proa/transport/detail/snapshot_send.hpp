@@ -28,6 +28,8 @@ class SnapshotSend : public std::enable_shared_from_this<SnapshotSend> {
   void start();
   void cancel(const std::string& why);  ///< `done` runs with an error, unless it has run
   bool finished() const { return !done_; }
+  /// Bytes wait for the connection, and none has arrived since a call that was `silence` ago.
+  bool is_silent_for(Duration silence);
 
  private:
   void on_dialled(Result<std::unique_ptr<Stream>> stream);
@@ -52,6 +54,8 @@ class SnapshotSend : public std::enable_shared_from_this<SnapshotSend> {
   Duration limit_;
   Instant begun_at_ = {};  ///< connected
   Instant deadline_ = {};
+  std::uint64_t left_ = 0;  ///< bytes that had not arrived at the last is_silent_for
+  Instant left_since_ = {};
   TimerId timer_ = {};
   std::unique_ptr<Dialing> dialing_ = {};
   std::unique_ptr<Stream> stream_ = {};
