@@ -9,7 +9,8 @@
 namespace proa {
 namespace {
 
-/// From the moment when a command is sent until the leader has applied it.
+/// From the moment when a command is sent until the leader has applied it. It also waits for the
+/// commands before it on the connection.
 constexpr Duration kApplyLimit = std::chrono::seconds{10};
 /// A change waits for earlier ones, and until a new voter has caught up.
 constexpr Duration kChangeLimit = std::chrono::hours{1};
@@ -42,10 +43,15 @@ void LeaderCalls::apply(const driver::ForwardedCommand& command, Fn<void(Result<
   writer.u64(command.term.value).bytes(command.data);
   writer.text(from_.follower.value).u64(from_.session).u64(command.number);
   writer.bytes(command.extensions);
+  SharedBytes body = writer.take();
+  const std::size_t bytes = body.size();
+  applies_->bytes += bytes;
   peer_.call(
-      kCallApply, writer.take(), kApplyLimit,
-      [responses = responses_, done = std::move(done)](const Result<SharedBytes>& answer) mutable {
-        done(answer ? responses->decode(*answer) : Result<Applied>{fail(answer.error())});
+      kCallApply, std::move(body), kApplyLimit + multiplied(kCallTimePerByte, applies_->bytes),
+      [applies = applies_, bytes,
+       done = std::move(done)](const Result<SharedBytes>& answer) mutable {
+        applies->bytes -= bytes;
+        done(answer ? applies->responses->decode(*answer) : Result<Applied>{fail(answer.error())});
       });
 }
 

@@ -66,6 +66,7 @@ class CallOutbound final : public CallConnectionOwner,
   std::unique_ptr<Dialing> dialing_ = {};
   std::shared_ptr<CallConnection> connection_ = {};
   std::optional<CallHello> hello_ = {};
+  bool has_had_hello_ = false;  ///< also on an earlier connection, so the server has this protocol
   Instant hello_due_ = Instant::never();
   std::optional<Instant> silent_since_ = {};  ///< see shows_silence
   Instant redial_at_ = {};
@@ -164,6 +165,7 @@ Result<void> CallOutbound::on_hello(const CallHello& theirs) {
   }
   PROA_TRY(check_server(theirs));
   hello_ = theirs;
+  has_had_hello_ = true;
   hello_due_ = Instant::never();
   backoff_.succeeded();
   no_hello_backoff_.succeeded();
@@ -203,7 +205,7 @@ Result<void> CallOutbound::on_frame(const CallFrame& frame, SharedBytes body) {
 
 void CallOutbound::on_end(const Error& why) {
   Error reason = why;
-  if (!hello_ && why.code == Errc::peer_unreachable) {
+  if (!has_had_hello_ && why.code == Errc::peer_unreachable) {
     reason.code = Errc::unsupported_protocol;
     const bool has_advice = why.detail.find("; ") != std::string::npos;
     if (!has_advice)
@@ -215,7 +217,7 @@ void CallOutbound::on_end(const Error& why) {
 }
 
 void CallOutbound::fail(Error why) {
-  const bool closed_without_hello = connection_ != nullptr && !hello_;
+  const bool closed_without_hello = connection_ != nullptr && !has_had_hello_;
   const Duration pause = closed_without_hello ? no_hello_backoff_.failed() : backoff_.failed();
   redial_at_ = runtime_->now() + pause;
   if (connection_ != nullptr) connection_->close();
@@ -266,14 +268,15 @@ void CallOutbound::watch() {
 }
 
 /// Whether nothing was received for so long while a late call was open that the connection counts
-/// as broken. The limit of one call may be shorter than a round trip.
+/// as broken. The limit of one call may be shorter than a round trip, or than the time that earlier
+/// calls need on a slow line.
 bool CallOutbound::shows_silence(const Call& late, Instant now) {
   constexpr Duration kSilenceMin = std::chrono::seconds{1};
   if (!late.sent_at || !hello_) return false;
   const Instant heard_at = connection_->heard_at();
   if (!silent_since_ || *silent_since_ < heard_at)
     silent_since_ = std::max(*late.sent_at, heard_at);
-  return kSilenceMin <= now - *silent_since_;
+  return kSilenceMin + multiplied(kCallTimePerByte, open_bytes_) <= now - *silent_since_;
 }
 
 void CallOutbound::on_due() {

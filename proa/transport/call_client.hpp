@@ -18,9 +18,9 @@ class CallOutbound;
 /// failed dial there is a pause, during which calls fail at once with the same error.
 ///
 /// Errors, besides those that the server returns: busy (too many open calls), peer_unreachable,
-/// unsupported_protocol (the server closed without a hello, as hashicorp/raft does, or there is no
-/// common version), protocol_error, deadline. Error::outcome is not_executed if the request was not
-/// sent. Threads: the loop.
+/// unsupported_protocol (the server closed and has never sent a hello, as hashicorp/raft does, or
+/// there is no common version), protocol_error, deadline. Error::outcome is not_executed if the
+/// request was not sent. Threads: the loop.
 class CallClient final : public CallPeer {
  public:
   CallClient(std::shared_ptr<Runtime> runtime, std::shared_ptr<StreamLayer> streams,

@@ -12,6 +12,8 @@
 namespace proa {
 
 inline constexpr std::size_t kCallBytesMax = std::size_t{65} << 20;
+/// Time limits allow so much more for each byte of the open calls. It suits a line of 8 Mbit/s.
+inline constexpr Duration kCallTimePerByte = std::chrono::microseconds{1};
 
 /// Settings of a CallClient or a CallServer.
 struct CallOptions {
@@ -20,7 +22,7 @@ struct CallOptions {
   Duration dial_limit = std::chrono::seconds{3};
   Duration hello_limit = std::chrono::seconds{5};  ///< for the hello of the other side
   /// Pause before the next dial after a failure: it doubles from `redial_first` to `redial_last`.
-  /// If the server closed without a hello, from `silent_first` to `silent_last`.
+  /// If the server closes and has never sent a hello, from `silent_first` to `silent_last`.
   Duration redial_first = std::chrono::milliseconds{10};
   Duration redial_last = std::chrono::milliseconds{500};
   Duration silent_first = std::chrono::milliseconds{100};

@@ -167,6 +167,18 @@ TEST_F(Calls, CloseAConnectionThatBreaksAfterSomeAnswers) {
   EXPECT_EQ(heard, "last deadline? peer_unreachable? ");
 }
 
+TEST_F(Calls, KeepASilentConnectionWhileALargeCallMayBeOnItsWay) {
+  connect();
+  call(kKept, std::string(3'000'000, 'x'), 1h);
+  call(kKept, "", 2s);
+  settle();
+  runtime->advance(2s);
+  EXPECT_EQ(heard, "deadline? ");
+  call(kKept, "", 3s);
+  runtime->advance(3s);
+  EXPECT_EQ(heard, "deadline? deadline? peer_unreachable? ");
+}
+
 TEST_F(Calls, AreRefusedBeyondTheLimitsOfNumberAndSize) {
   connect({.call_bytes_max = 10, .open_calls_max = 2});
   call(kKept, "");
@@ -224,6 +236,27 @@ TEST_F(Calls, ToAServerThatClosesWithoutAHelloGetGrowingPauses) {
   EXPECT_EQ(last_error.code, Errc::unsupported_protocol);
   EXPECT_EQ(last_error.outcome, Outcome::not_executed);
   EXPECT_LT(network.dials, 12U);
+}
+
+// A proxy does so while its server restarts.
+TEST_F(Calls, ToAKnownServerThatClosesWithoutAHelloAreSoonTriedAgain) {
+  connect();
+  call(kEcho, "");
+  settle();
+  server.reset();
+  auto proxy = layer("b");
+  ASSERT_TRUE(proxy->listen([](const std::unique_ptr<Stream>&) {}));
+  for (int attempt = 0; attempt < 200; ++attempt) {
+    call(kEcho, "");
+    runtime->advance(100ms);
+  }
+  EXPECT_EQ(last_error.code, Errc::peer_unreachable);
+  proxy.reset();
+  serve({});
+  runtime->advance(500ms);
+  call(kEcho, "back");
+  settle();
+  EXPECT_TRUE(heard.ends_with("back ")) << heard;
 }
 
 TEST_F(Calls, ToAnotherGroupOrVersionAreNotSent) {

@@ -122,6 +122,8 @@ Result<void> ServerProcess::start_http() {
 CallOptions ServerProcess::call_options() const {
   CallOptions options{.logger = logger_};
   options.hello.id = data_->identity().id();
+  // A proxy closes connections without a hello until its server has started.
+  options.silent_last = std::chrono::seconds{1};
   return options;
 }
 

@@ -39,7 +39,7 @@ class LeaderCalls final : public driver::LeaderLink {
   LeaderCalls(const std::shared_ptr<Runtime>& runtime, std::shared_ptr<CallPort> port,
               ServerId self, std::shared_ptr<ResponseCodec> responses)
       : from_{.follower = std::move(self), .session = runtime->seed()},
-        responses_(std::move(responses)),
+        applies_(std::make_shared<OpenApplies>(OpenApplies{.responses = std::move(responses)})),
         peer_(runtime, std::move(port)) {}
 
   void follow(const std::optional<Server>& leader) override { peer_.follow(leader); }
@@ -50,8 +50,14 @@ class LeaderCalls final : public driver::LeaderLink {
   void change(const core::ChangeRequested& change, Fn<void(Result<LogIndex>)> done) override;
 
  private:
+  /// Shared with their callbacks, which may run after this object has ended.
+  struct OpenApplies {
+    std::shared_ptr<ResponseCodec> responses = {};
+    std::size_t bytes = 0;
+  };
+
   driver::FollowerSession from_;
-  std::shared_ptr<ResponseCodec> responses_;
+  std::shared_ptr<OpenApplies> applies_;
   LeaderPeer peer_;
 };
 
