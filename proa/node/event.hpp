@@ -68,8 +68,9 @@ using AnyEvent = std::variant<RoleChanged, LeaderChanged, ConfigurationChanged, 
 
 class Publisher;
 
-/// Ends the calls of an observer when it is destroyed. A call that is running on the loop at that
-/// moment finishes. Threads: any.
+/// Ends the calls of an observer when it is destroyed. It does not wait: on another thread than the
+/// loop, one call may still run or begin. So let the observer share what it uses, or destroy the
+/// Raft first. Threads: any.
 class Subscription {
  public:
   Subscription() = default;

@@ -16,11 +16,11 @@
 namespace proa {
 
 /// A runtime whose loop is `io`. Exactly one thread must run `io`, and `io` must outlive the
-/// runtime. Creating or destroying a node on another thread waits for the loop, so `io` must be
-/// running then; the log says when it does not, and a call after the end of `io` ends the process
-/// with that reason, after ten times RuntimeOptions::stall_reported_after. On the loop itself a
-/// node may be created but not destroyed. A task of a lane must not be the last owner of the
-/// runtime. Errors: io_error.
+/// runtime, which each Future keeps. Creating or destroying a node on another thread waits for the
+/// loop, so `io` must be running then; the log says when it does not, and a call after the end of
+/// `io` ends the process with that reason, after ten times RuntimeOptions::stall_reported_after. On
+/// the loop itself a node may be created but not destroyed. A task of a lane must not be the last
+/// owner of the runtime. Errors: io_error.
 Result<std::shared_ptr<AsioRuntime>> make_runtime(boost::asio::io_context& io,
                                                   const RuntimeOptions& options = {});
 
