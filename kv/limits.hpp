@@ -19,6 +19,9 @@ inline constexpr std::size_t kCommandBytesMax = std::size_t{48} << 20;
 /// has nothing else to do.
 inline constexpr std::size_t kDueKeysPerEntryMax = 16;
 inline constexpr std::size_t kDueKeysPerExpireMax = 256;
+/// The same for the memory of keys that FLUSHALL has deleted. No reply depends on these two.
+inline constexpr std::size_t kClearedKeysPerEntry = 8;
+inline constexpr std::size_t kClearedKeysPerExpire = 1024;
 
 // One entry of the log or query must not keep others waiting for long.
 

@@ -71,6 +71,7 @@ Reply Store::apply_one(State& state, const Committed& entry) {
     state.time = std::max(state.log_time(), unix_time(entry.appended_at));
   }
   const bool only_expires = std::holds_alternative<ExpireCommand>(*command);
+  state.table.free_cleared(only_expires ? kClearedKeysPerExpire : kClearedKeysPerEntry);
   state.table.erase_due(state.log_time(),
                         only_expires ? kDueKeysPerExpireMax : kDueKeysPerEntryMax);
   return CommandRunner{state.table, entry.index, state.log_time()}.run(*command);

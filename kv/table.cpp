@@ -14,8 +14,8 @@ constexpr std::uint64_t kItemBytes = 192;
 constexpr std::uint64_t kDeadlineBytes = 160;
 constexpr std::size_t kInlineKeyBytes = 15;  ///< a std::string allocates memory for longer keys
 
-/// So many cleared keys are freed for each key that may be erased, and for each kItemBytes that are
-/// added: the memory of a table that is filled again must not double.
+/// So many cleared keys are freed for each kItemBytes that are added: the memory of a table that is
+/// filled again must not double.
 constexpr std::size_t kClearedKeysPerKey = 4;
 
 std::uint64_t bytes_of_key(std::string_view key) {
@@ -76,8 +76,8 @@ void Table::put(ByteView key, Item item, UnixTime deadline) {
   const KeyView wanted{key};
   const std::uint64_t bytes_before = bytes_;
   move_due(wanted.hash, store(wanted, std::move(item), deadline), deadline);
-  if (!cleared_.empty() && bytes_before < bytes_)
-    cleared_.free(kClearedKeysPerKey * (bytes_ - bytes_before) / kItemBytes);
+  if (bytes_before < bytes_)
+    free_cleared(kClearedKeysPerKey * (bytes_ - bytes_before) / kItemBytes);
 }
 
 void Table::load(ByteView key, Item item, UnixTime deadline) {
@@ -192,7 +192,6 @@ UnixTime Table::next_deadline() const {
 }
 
 void Table::erase_due(UnixTime time, std::size_t keys_max) {
-  if (!cleared_.empty()) cleared_.free(keys_max * kClearedKeysPerKey);
   for (std::size_t erased = 0; erased < keys_max; ++erased) {
     if (due_.empty() || due_.begin()->first > time) return;
     const auto [deadline, hash] = *due_.begin();

@@ -141,7 +141,7 @@ TEST(Table, FreesClearedKeysInSmallSteps) {
   const auto all = left();
   table.clear();
   EXPECT_EQ(left(), all);
-  table.erase_due({}, 16);
+  table.free_cleared(64);
   EXPECT_GE(all - left(), 64);
   EXPECT_LE(all - left(), 64 + Bucket::kKeysMax);
   put(table, "takes their memory", std::string(100'000, 'v'));
@@ -156,7 +156,7 @@ TEST(Table, FreesFewLargeValuesInOneStep) {
     table.put(view_of(std::to_string(key)), {.value = value});
   const auto before = value.owner().use_count();
   table.clear();
-  table.erase_due({}, 256);
+  table.free_cleared(1024);
   EXPECT_EQ(before - value.owner().use_count(), 4);
 }
 

@@ -56,8 +56,11 @@ class Table {
   void load(ByteView key, Item item, UnixTime deadline);
   void end_load();
   bool erase(ByteView key);
-  /// Quick: erase_due and put free the memory later.
+  /// Quick: free_cleared and put free the memory later.
   void clear();
+  void free_cleared(std::size_t keys) {
+    if (!cleared_.empty()) cleared_.free(keys);
+  }
   std::uint64_t size() const { return size_; }
   /// An estimate of the memory in use.
   std::uint64_t bytes() const { return bytes_; }
