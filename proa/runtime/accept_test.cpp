@@ -1,6 +1,3 @@
-// Goal: a server that has run out of files accepts connections again as soon as it can. Method: the
-// limit of this process is lowered to the number of its open files.
-
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <sys/resource.h>
@@ -9,6 +6,7 @@
 
 #include <future>
 #include <string>
+#include <vector>
 
 #include "proa/base/host_port.hpp"
 #include "proa/runtime/detail/unique_fd.hpp"
@@ -43,6 +41,34 @@ class NoFilesLeft {
   rlimit before_ = {};
 };
 
+bool connect_to(const StreamLayer& layer, const detail::UniqueFd& client) {
+  sockaddr_in address = {};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.sin_port = htons(parse_host_port(layer.local_address().value).value().port);
+  return ::connect(client.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+}
+
+TEST(TcpListening, AcceptsManyConnectionsInOneTurn) {
+  const auto runtime = make_runtime().value();
+  const std::unique_ptr<StreamLayer> layer = tcp_stream_layer(runtime, {}).value();
+  std::vector<detail::UniqueFd> clients;
+  int accepted = 0;
+  std::promise<int> in_first_turn;
+  Fn<void()> listen = [&] {
+    EXPECT_TRUE(layer->listen([&](const std::unique_ptr<Stream>&) {
+      if (++accepted == 1) runtime->at_turn_end([&] { in_first_turn.set_value(accepted); });
+    }));
+    while (clients.size() < 50)
+      EXPECT_TRUE(connect_to(*layer, clients.emplace_back(::socket(AF_INET, SOCK_STREAM, 0))));
+  };
+  runtime->run_on_loop(listen);
+  EXPECT_GT(in_first_turn.get_future().get(), 10);
+  Fn<void()> stop = [&] { layer->stop_listening(); };
+  runtime->run_on_loop(stop);
+}
+
+// The limit of this process is lowered to the number of its open files.
 TEST(TcpListening, GoesOnWhenFilesCanBeOpenedAgain) {
 #ifdef __SANITIZE_ADDRESS__
   GTEST_SKIP() << "the sanitizers of this build open files themselves";
@@ -57,13 +83,9 @@ TEST(TcpListening, GoesOnWhenFilesCanBeOpenedAgain) {
   runtime->run_on_loop(listen);
 
   const detail::UniqueFd client{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  sockaddr_in address = {};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.sin_port = htons(parse_host_port(layer->local_address().value).value().port);
   {
     const NoFilesLeft limit;
-    ASSERT_EQ(::connect(client.get(), reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
+    ASSERT_TRUE(connect_to(*layer, client));
     complaint->heard.get_future().wait();
   }
   accepted.get_future().wait();

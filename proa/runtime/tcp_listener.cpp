@@ -19,6 +19,8 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 
+/// A turn of a busy loop lasts milliseconds, so one connection in each would be too few.
+constexpr std::size_t kAcceptsPerTurnMax = 256;
 constexpr Duration kAcceptAgainAfter = std::chrono::milliseconds{100};
 constexpr Duration kComplainAgainAfter = std::chrono::minutes{1};
 
@@ -139,14 +141,17 @@ void TcpListener::close() {
 }
 
 void TcpListener::accept_next(Port& port) {
-  port.socket.when_readable([self = shared_from_this(), &port] { self->accept_one(port); });
+  port.socket.when_readable([self = shared_from_this(), &port] { self->accept_some(port); });
 }
 
-void TcpListener::accept_one(Port& port) {
-  UniqueFd socket{::accept4(port.socket.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)};
-  const int error = socket.valid() ? 0 : errno;
-  if (socket.valid()) take(std::move(socket));
-  if (!accepted_) return;
+void TcpListener::accept_some(Port& port) {
+  int error = 0;
+  for (std::size_t count = 0; error == 0 && count < kAcceptsPerTurnMax; ++count) {
+    UniqueFd socket{::accept4(port.socket.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)};
+    error = socket.valid() ? 0 : errno;
+    if (socket.valid()) take(std::move(socket));
+    if (!accepted_) return;
+  }
   // The client may have gone meanwhile.
   const bool try_at_once = error == 0 || error == EAGAIN || error == ECONNABORTED || error == EINTR;
   if (try_at_once) return accept_next(port);

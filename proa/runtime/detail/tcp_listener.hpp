@@ -36,7 +36,7 @@ class TcpListener : public std::enable_shared_from_this<TcpListener> {
   };
 
   void accept_next(Port& port);
-  void accept_one(Port& port);
+  void accept_some(Port& port);
   void take(UniqueFd socket);
   void accept_later(Port& port);
   void complain(LogLevel level, const std::string& text);
