@@ -13,6 +13,8 @@ constexpr Duration kShortWriteMax = std::chrono::microseconds{2000};
 constexpr Duration kShortCallMax = std::chrono::microseconds{1000};
 /// So many turns pass until an answer of the state machine has left through a client's socket.
 constexpr unsigned kTurnsOfAnswers = 3;
+/// The write and the call of one node. Those of further nodes would add up on the loop's thread.
+constexpr std::size_t kShortTasksMax = 2;
 
 Duration short_task_max(Lane lane) {
   switch (lane) {
@@ -89,7 +91,7 @@ void LanePool::enqueue_short(const std::shared_ptr<LaneState>& lane, Fn<void()> 
   Lock lock(mutex_);
   lane->queue.push_back({.run = std::move(task), .is_short = true});
   if (lane->taken) return;
-  if (may_run_on_loop && lane->durations.quick()) {
+  if (may_run_on_loop && ready_short_.size() < kShortTasksMax && lane->durations.quick()) {
     lane->taken = true;
     ready_short_.push_back(lane);
     return;

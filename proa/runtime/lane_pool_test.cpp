@@ -7,6 +7,7 @@
 #include <atomic>
 #include <functional>
 #include <future>
+#include <latch>
 #include <string>
 #include <thread>
 
@@ -114,6 +115,24 @@ TEST_F(Lanes, KeepTheOrderWhenShortTasksRunOnTheThreadOfTheLoop) {
   EXPECT_TRUE(std::is_sorted(pairs.order.begin(), pairs.order.end()));
   EXPECT_GT(pairs.tasks_on_thread_of_loop, 0);
   EXPECT_TRUE(pairs.on_lanes_only);
+}
+
+TEST_F(Lanes, OfManyNodesDoNotAllUseTheThreadOfTheLoop) {
+  std::vector<std::unique_ptr<LaneExecutor>> lanes(20);
+  std::atomic<int> on_thread_of_loop = 0;
+  std::latch done{20};
+  on_loop([&] {
+    for (auto& lane : lanes) {
+      lane = runtime_->make_lane(Lane::log);
+      lane->post_short([&, loop = std::this_thread::get_id()] {
+        if (std::this_thread::get_id() == loop) ++on_thread_of_loop;
+        done.count_down();
+      });
+    }
+  });
+  done.wait();
+  EXPECT_LE(on_thread_of_loop, 2);
+  on_loop([&] { lanes.clear(); });
 }
 
 /// A short task that runs until it is released.
