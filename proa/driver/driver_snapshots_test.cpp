@@ -338,7 +338,7 @@ TEST_F(DriverSnapshots, AreReadNoFurtherAheadThanThePipeHasRoom) {
   run_for(100ms);
   std::size_t chunks = 0;
   while (sent().state->try_pull().chunk.data() != nullptr)
-    ++chunks;  // the snapshot lane does not run here, so it reads no more
+    ++chunks;  // the lane does not run here, so it reads no more
   EXPECT_EQ(chunks, BytePipe::kChunksMax);
   std::size_t bytes = chunks * BytePipe::kChunkBytes;
   for (bool ended = false; !ended;) {
@@ -348,6 +348,19 @@ TEST_F(DriverSnapshots, AreReadNoFurtherAheadThanThePipeHasRoom) {
     ended = pulled.end.has_value();
   }
   EXPECT_EQ(bytes, fsm->state_bytes);
+}
+
+TEST_F(DriverSnapshots, AreSentOnWhileAnotherOneIsCheckedOrWritten) {
+  fsm->state_bytes = 20 * BytePipe::kChunkBytes;
+  need_to_send();
+  runtime->block_lane_until(Lane::snapshot, scheduler.now() + 1min);
+  std::size_t bytes = 0;
+  for (int chunk = 0; chunk < 30; ++chunk) {
+    settle();
+    bytes += sent().state->try_pull().chunk.size();
+  }
+  EXPECT_EQ(bytes, fsm->state_bytes);
+  runtime->block_lane_until(Lane::snapshot, scheduler.now());
 }
 
 TEST_F(DriverSnapshots, AreCancelledByALeaderThatIsDeposed) {

@@ -207,13 +207,13 @@ void PeerLink::retry_append() {
 }
 
 void PeerLink::send_snapshot(const core::SendSnapshot& snapshot) {
-  snapshot_sender_ =
-      std::make_shared<SnapshotSender>(SnapshotSenderParts{.runtime = parts_.runtime,
-                                                           .snapshots = parts_.snapshots,
-                                                           .logger = parts_.logger,
-                                                           .self = parts_.self,
-                                                           .header = header()},
-                                       around_.snapshot_lane);
+  snapshot_sender_ = std::make_shared<SnapshotSender>(
+      SnapshotSenderParts{.runtime = parts_.runtime,
+                          .snapshots = parts_.snapshots,
+                          .logger = parts_.logger,
+                          .self = parts_.self,
+                          .header = header()},
+      SnapshotSender::Lanes{.snapshot = around_.snapshot_lane, .reader = around_.reader_lane});
   snapshot_sender_->start(*peer_, snapshot,
                           [weak = weak_from_this()](const core::Sent& sent, Result<Reply> reply) {
                             const auto self = weak.lock();

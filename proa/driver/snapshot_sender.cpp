@@ -40,10 +40,10 @@ Result<SharedBytes> read_chunk(ByteSource& source) {
 
 }  // namespace
 
-/// Reads on the snapshot lane, one chunk in each task, so that other tasks run in between.
+/// Reads one chunk in each task, so that other tasks run in between.
 class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
  public:
-  explicit Reading(LaneExecutor& lane) : lane_(lane) {}
+  explicit Reading(LaneExecutor& lane) : lane_(&lane) {}
 
   Result<SnapshotMeta> open(const SnapshotStore& store, LogIndex end_min) {
     PROA_TRY(OpenSnapshot newest, open_newest(store, end_min, failures_));
@@ -51,8 +51,13 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
     return std::move(newest.meta);
   }
 
+  /// From the loop, after open().
+  void go_on(LaneExecutor& lane) {
+    lane_ = &lane;
+    post_next();
+  }
   void post_next() {
-    lane_.post([self = shared_from_this()] { self->next(); });
+    lane_->post([self = shared_from_this()] { self->next(); });
   }
 
   /// From the loop. A transport may keep the pipe for longer than the lane lives, so no callback
@@ -79,7 +84,7 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
       chunk_ = *std::move(chunk);
     }
     if (!pipe_->try_push(chunk_)) {
-      return pipe_->when_pushable(lane_, [self = shared_from_this()] { self->next(); });
+      return pipe_->when_pushable(*lane_, [self = shared_from_this()] { self->next(); });
     }
     chunk_ = {};
     post_next();
@@ -90,7 +95,7 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
     pipe_->finish(std::move(error));
   }
 
-  LaneExecutor& lane_;
+  LaneExecutor* lane_;
   std::shared_ptr<BytePipe> pipe_ = std::make_shared<BytePipe>();
   Guarded<bool> cancelled_;
   Guarded<std::optional<Error>> source_error_;
@@ -106,8 +111,8 @@ SnapshotSender::~SnapshotSender() {
 void SnapshotSender::start(Peer& peer, const core::SendSnapshot& order, Done done) {
   sent_ = {.term = order.term, .generation = order.generation, .sent_at = parts_.runtime->now()};
   done_ = std::move(done);
-  reading_ = std::make_shared<Reading>(snapshot_lane_);
-  snapshot_lane_.post(lane_task(
+  reading_ = std::make_shared<Reading>(lanes_.snapshot);
+  lanes_.snapshot.post(lane_task(
       parts_.runtime,
       [reading = reading_, snapshots = parts_.snapshots, end_min = order.end_min] {
         return reading->open(*snapshots, end_min);
@@ -134,7 +139,7 @@ void SnapshotSender::on_open(Peer& peer, LogIndex leader_commit, Result<Snapshot
   peer.send_snapshot(request, reading_->pipe(), [weak = weak_from_this()](Result<Reply> reply) {
     if (const auto self = weak.lock()) self->on_reply(std::move(reply));
   });
-  reading_->post_next();
+  reading_->go_on(lanes_.reader);
 }
 
 void SnapshotSender::on_reply(Result<Reply> reply) {

@@ -17,18 +17,24 @@ struct SnapshotSenderParts {
   MessageHeader header = {};
 };
 
-/// Sends the newest readable snapshot to one peer, once. The snapshot lane reads it in chunks, and
-/// only while the pipe has room, so neither its size nor a slow peer delays the loop. Destroying
-/// the sender cancels the transfer and calls nothing. Threads: the loop.
+/// Sends the newest readable snapshot to one peer, once. The snapshot lane opens it, which may
+/// check the whole file. The reader lane reads it in chunks: on the snapshot lane they would wait
+/// for whole snapshots that are checked or written, and the peer would give up. It reads only while
+/// the pipe has room, so neither its size nor a slow peer delays the loop. Destroying the sender
+/// cancels the transfer and calls nothing. Threads: the loop.
 class SnapshotSender : public std::enable_shared_from_this<SnapshotSender> {
  public:
   /// `sent` names the end of the snapshot that was sent. The error is snapshot_not_found if no
   /// suitable snapshot can be read.
   using Done = Fn<void(const core::Sent& sent, Result<Reply> reply)>;
+  struct Lanes {
+    LaneExecutor& snapshot;
+    LaneExecutor& reader;
+  };
 
-  /// `snapshot_lane` must outlive the reading, whose last task the destructor posts.
-  SnapshotSender(SnapshotSenderParts parts, LaneExecutor& snapshot_lane)
-      : parts_(std::move(parts)), snapshot_lane_(snapshot_lane) {}
+  /// The lanes must outlive the reading, whose last task the destructor posts.
+  SnapshotSender(SnapshotSenderParts parts, Lanes lanes)
+      : parts_(std::move(parts)), lanes_(lanes) {}
   ~SnapshotSender();
   SnapshotSender(const SnapshotSender&) = delete;
   SnapshotSender& operator=(const SnapshotSender&) = delete;
@@ -43,7 +49,7 @@ class SnapshotSender : public std::enable_shared_from_this<SnapshotSender> {
   void on_reply(Result<Reply> reply);
 
   SnapshotSenderParts parts_;
-  LaneExecutor& snapshot_lane_;
+  Lanes lanes_;
   core::Sent sent_ = {};
   std::shared_ptr<Reading> reading_;
   Done done_ = {};
