@@ -10,7 +10,7 @@
 namespace proa::server {
 
 /// Removes expired keys that no client reads. On the leader, it appends an ExpireCommand when the
-/// first deadline of the store has passed by the clock, and one after the other while more keys
+/// first deadline of the store has passed by the clock, and further ones while more keys
 /// have expired: each entry removes a limited number. Threads: the loop.
 class Expirer : public std::enable_shared_from_this<Expirer> {
  public:
@@ -25,6 +25,7 @@ class Expirer : public std::enable_shared_from_this<Expirer> {
   void check_later();
   bool is_due() const;
   void append();
+  void adapt_entries(std::uint64_t expiring_before, std::uint64_t expired_before);
 
   std::shared_ptr<Runtime> runtime_;
   Raft& raft_;
@@ -32,6 +33,7 @@ class Expirer : public std::enable_shared_from_this<Expirer> {
   bool leads_ = false;
   bool is_scheduled_ = false;
   bool is_appending_ = false;
+  std::size_t entries_ = 1;  ///< of the next append
 };
 
 }  // namespace proa::server
