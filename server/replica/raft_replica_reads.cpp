@@ -51,6 +51,10 @@ void RaftReplica::retry_read(PendingReads reads, Error why) {
 
 /// `now`: by the clock of the leader.
 void RaftReplica::read_once_applied(LogIndex index, WallTime now, PendingReads reads) {
+  // The leader then tells this server of the commit at once, not with its next append. If the call
+  // fails, the read only waits longer.
+  if (raft().status().commit_index < index)
+    raft().read_index().then([](const Result<LogIndex>&) {});
   const Duration left = std::max(reads.deadline - parts_.runtime->now(), kRetryPause);
   raft().wait_applied(index).within(left).then(
       [weak = weak_from_this(), now, reads = std::move(reads)](Result<LogIndex> applied) mutable {

@@ -88,6 +88,41 @@ TEST(ExpiringKeys, AreRemovedFromEveryServerWithoutARead) {
   EXPECT_EQ(servers.cluster.raft(0)->status().last_log.index, last) << "nothing is due";
 }
 
+TEST(ExpiringKeys, AreRemovedAsFastAsLargeTransactionsAddThem) {
+  Servers servers{5, {0s, 0s, 0s}};
+  const std::size_t leader = servers.cluster.leader().value();
+  servers.cluster.set_network({.delay_min = 5ms, .delay_max = 5ms});
+  constexpr std::size_t kKeys = 2000;
+  for (std::size_t round = 0; round < 40; ++round) {
+    std::vector<std::string> keys(kKeys);
+    std::vector<SimClient::Arguments> transaction{{"MULTI"}};
+    for (std::size_t at = 0; at < kKeys; ++at) {
+      keys[at] = std::to_string(round * kKeys + at);
+      transaction.push_back({"SET", keys[at], "v", "PX", "1"});
+    }
+    transaction.push_back({"EXEC"});
+    servers.client->ask_all(servers.cluster.client_address(leader), transaction, 20s,
+                            [](const std::optional<ClientReply>& reply) { EXPECT_TRUE(reply); });
+    while (servers.client->busy() && servers.cluster.step()) {
+    }
+  }
+  const auto& store = static_cast<const kv::Store&>(*servers.cluster.fsm(leader));
+  EXPECT_EQ(store.expired_key_count() + store.key_count(), 40 * kKeys);
+  EXPECT_LT(store.key_count(), 10 * kKeys);
+}
+
+TEST(ExpiringKeys, DoNotMakeAFollowerWaitForTheNextAppend) {
+  Servers servers{7, {0s, 0s, 0s}};
+  const std::size_t leader = servers.cluster.leader().value();
+  for (int round = 0; round < 10; ++round) {
+    ASSERT_EQ(servers.ask(leader, {"SET", "k", "v", "PX", "5"}), kOk);
+    ASSERT_TRUE(servers.cluster.run_for(6ms));
+    const Instant asked = servers.cluster.scheduler().now();
+    EXPECT_EQ(servers.ask((leader + 1) % 3, {"EXISTS", "k"})->text, "0");
+    EXPECT_LT((servers.cluster.scheduler().now() - asked) / 1ms, 30);
+  }
+}
+
 TEST(ExpiringKeys, DoNotDelayAReadOfAllKeys) {
   Servers servers{6, {0s, 1h, -1h}};
   const std::size_t leader = servers.cluster.leader().value();
