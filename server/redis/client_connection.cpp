@@ -372,13 +372,19 @@ void ClientConnection::flush() {
     if (!outbox_.empty()) stream_.await_room<&ClientConnection::flush>(weak_from_this());
   } while (outbox_.empty() && replies_.is_next_known());
   count_memory();
-  if (is_finishing_ && !input_ended_) await_bytes();
+  if ((is_finishing_ || stores_requests()) && !input_ended_) await_bytes();
   if (is_finishing_ && replies_.empty() && outbox_.empty()) {
     if (input_ended_) return end();
     if (!std::exchange(awaits_delivery_, true)) end_once_delivered(session_.server->runtime->now());
     return;
   }
   wait_is_over() ? handle_requests() : submit_batches();
+}
+
+/// Many clients send a whole pipeline before they read. Both sides would then wait for ever.
+bool ClientConnection::stores_requests() const {
+  return stream_.awaits_room() &&
+         received_.unread_bytes() < session_.server->options.bytes_in_flight_max;
 }
 
 void ClientConnection::write_replies() {

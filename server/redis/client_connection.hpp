@@ -20,7 +20,7 @@ namespace proa::server {
 /// ordered by the log, and a pipeline that mixes both goes to the replica as one batch. Other reads
 /// need no entry of the log; they wait until those in the log are answered, and a write waits until
 /// they are. Reads that arrive while the replica has a batch of reads form the next batch. The
-/// limits of RedisServerOptions stop it from reading more requests.
+/// limits of RedisServerOptions stop it from handling more requests.
 /// After malformed bytes the connection is closed, once the requests before them are answered. So
 /// it is when the client has closed it, or only its sending half: what has arrived is carried out.
 /// Threads: the loop.
@@ -72,6 +72,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool wait_for(Wait what);
   bool wait_is_over() const;
   bool has_room() const;
+  bool stores_requests() const;  ///< receives bytes also without room to handle them
   bool is_paused(const CommandSpec& command) const;
   std::string refusal_of(const CommandSpec& command) const;
   void refuse_command(const std::string& error, const CommandSpec* command = nullptr);
