@@ -51,7 +51,8 @@ bool connect_to(const StreamLayer& layer, const detail::UniqueFd& client) {
 
 TEST(TcpListening, AcceptsManyConnectionsInOneTurn) {
   const auto runtime = make_runtime().value();
-  const std::unique_ptr<StreamLayer> layer = tcp_stream_layer(runtime, {}).value();
+  const std::unique_ptr<StreamLayer> layer =
+      tcp_stream_layer(runtime, {.accepts_per_turn_max = 50}).value();
   std::vector<detail::UniqueFd> clients;
   int accepted = 0;
   std::promise<int> in_first_turn;

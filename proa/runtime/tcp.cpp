@@ -71,7 +71,7 @@ Result<std::unique_ptr<StreamLayer>> tcp_stream_layer(std::shared_ptr<AsioRuntim
   // Checked before the port is bound.
   const bool advertises_bind = options.advertise.empty() || options.advertise == options.bind;
   if (advertises_bind && is_unspecified(bind.host)) return not_advertisable(options.bind);
-  const auto listener = std::make_shared<TcpListener>(runtime, options.connections_max);
+  const auto listener = std::make_shared<TcpListener>(runtime, options);
   PROA_TRY(listener->bind(bind));
   PROA_TRY(ServerAddress address, advertised(options, *listener));
   return std::make_unique<TcpStreamLayer>(std::move(runtime), listener, std::move(address));

@@ -18,6 +18,9 @@ struct TcpOptions {
   std::string advertise = {};
   /// Limit of accepted connections; further ones are closed at once and logged.
   std::size_t connections_max = 1024;
+  /// A turn of a busy loop lasts milliseconds, so a port for many clients needs more. TLS and
+  /// SplitStreams close the oldest of 64 connections whose first bytes they have not handled.
+  std::size_t accepts_per_turn_max = 1;
 };
 
 /// Plain TCP. The port is bound before this returns, so a port in use is reported here. Connections

@@ -19,8 +19,6 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 
-/// A turn of a busy loop lasts milliseconds, so one connection in each would be too few.
-constexpr std::size_t kAcceptsPerTurnMax = 256;
 constexpr Duration kAcceptAgainAfter = std::chrono::milliseconds{100};
 constexpr Duration kComplainAgainAfter = std::chrono::minutes{1};
 
@@ -42,9 +40,10 @@ Failure bind_failure(const HostPort& address, const ErrorCode& why) {
 
 }  // namespace
 
-TcpListener::TcpListener(std::shared_ptr<AsioRuntime> runtime, std::size_t connections_max)
+TcpListener::TcpListener(std::shared_ptr<AsioRuntime> runtime, const TcpOptions& options)
     : runtime_(std::move(runtime)),
-      connections_max_(connections_max),
+      connections_max_(options.connections_max),
+      accepts_per_turn_max_(options.accepts_per_turn_max),
       slots_(std::make_shared<int>()),
       vanished_(runtime_) {}
 
@@ -146,12 +145,13 @@ void TcpListener::accept_next(Port& port) {
 
 void TcpListener::accept_some(Port& port) {
   int error = 0;
-  for (std::size_t count = 0; error == 0 && count < kAcceptsPerTurnMax; ++count) {
+  std::size_t count = 0;
+  do {
     UniqueFd socket{::accept4(port.socket.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)};
     error = socket.valid() ? 0 : errno;
     if (socket.valid()) take(std::move(socket));
     if (!accepted_) return;
-  }
+  } while (error == 0 && ++count < accepts_per_turn_max_ && connections() < connections_max_);
   // The client may have gone meanwhile.
   const bool try_at_once = error == 0 || error == EAGAIN || error == ECONNABORTED || error == EINTR;
   if (try_at_once) return accept_next(port);
@@ -175,7 +175,7 @@ void TcpListener::complain(LogLevel level, const std::string& text) {
 }
 
 void TcpListener::take(UniqueFd socket) {
-  const auto open = static_cast<std::size_t>(slots_.use_count() - 1);
+  const std::size_t open = connections();
   if (open >= connections_max_) {
     return complain(LogLevel::warn, "refusing connections: " + std::to_string(open) +
                                         " are open, the limit connections_max");

@@ -21,6 +21,7 @@ constexpr std::size_t kClientsMax = 10'000;
 constexpr std::size_t kReservedFiles = 256;
 /// Connections beyond clients_max that are told so before they are closed.
 constexpr std::size_t kRefusedMax = 32;
+constexpr std::size_t kAcceptsPerTurnMax = 256;  ///< of clients
 /// More than all of these: a long log needs one file for each segment.
 constexpr rlim_t kFilesWanted = 65'536;
 
@@ -92,9 +93,12 @@ Result<void> ServerProcess::open_ports() {
   if (const auto tls = settings_.tls_options()) {
     PROA_TRY(peer_port_, tls_stream_layer(runtime_, peer_port_, *tls));
   }
-  PROA_TRY(client_port_, open_port(settings_.listen, clients_max_ + kRefusedMax));
+  PROA_TRY(client_port_, open_port({.bind = settings_.listen,
+                                    .connections_max = clients_max_ + kRefusedMax,
+                                    .accepts_per_turn_max = kAcceptsPerTurnMax}));
   if (!settings_.http.empty()) {
-    PROA_TRY(http_port_, open_port(settings_.http, HttpLimits{}.connections_max));
+    PROA_TRY(http_port_,
+             open_port({.bind = settings_.http, .connections_max = HttpLimits{}.connections_max}));
   }
   addresses_ = std::make_shared<ListedAddresses>(peer_port_, settings_.cluster);
   peers_ = std::make_unique<SplitStreams>(runtime_, addresses_, SplitOptions{.logger = logger_});
@@ -102,15 +106,12 @@ Result<void> ServerProcess::open_ports() {
 }
 
 /// If the port listens on every interface, messages name the host that other servers use.
-Result<std::unique_ptr<StreamLayer>> ServerProcess::open_port(const std::string& listen,
-                                                              std::size_t connections_max) {
-  PROA_TRY(const HostPort bound, parse_host_port(listen));
+Result<std::unique_ptr<StreamLayer>> ServerProcess::open_port(TcpOptions options) {
+  PROA_TRY(const HostPort bound, parse_host_port(options.bind));
   PROA_TRY(HostPort advertised, parse_host_port(peer_port_->local_address().value));
   advertised.port = bound.port;
-  return tcp_stream_layer(
-      runtime_, {.bind = listen,
-                 .advertise = is_unspecified(bound.host) ? to_string(advertised) : std::string{},
-                 .connections_max = connections_max});
+  if (is_unspecified(bound.host)) options.advertise = to_string(advertised);
+  return tcp_stream_layer(runtime_, options);
 }
 
 Result<void> ServerProcess::start_http() {

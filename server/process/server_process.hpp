@@ -7,6 +7,7 @@
 #include "kv/store.hpp"
 #include "proa/node/raft.hpp"
 #include "proa/runtime/asio_runtime.hpp"
+#include "proa/runtime/tcp.hpp"
 #include "proa/transport/call_server.hpp"
 #include "proa/transport/split_streams.hpp"
 #include "server/admin/admin_service.hpp"
@@ -50,8 +51,7 @@ class ServerProcess {
   ServerProcess(const Settings& settings, std::shared_ptr<Logger> logger);
   Result<void> open_ports();
   void answer_status_calls();
-  Result<std::unique_ptr<StreamLayer>> open_port(const std::string& listen,
-                                                 std::size_t connections_max);
+  Result<std::unique_ptr<StreamLayer>> open_port(TcpOptions options);
   Result<void> start_http();
   Result<void> start_redis();
   std::string startup() const;

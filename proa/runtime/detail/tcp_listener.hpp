@@ -10,6 +10,7 @@
 #include "proa/port/stream_layer.hpp"
 #include "proa/runtime/asio_runtime.hpp"
 #include "proa/runtime/detail/vanished_peers.hpp"
+#include "proa/runtime/tcp.hpp"
 
 namespace proa::detail {
 
@@ -18,7 +19,7 @@ namespace proa::detail {
 /// bind().
 class TcpListener : public std::enable_shared_from_this<TcpListener> {
  public:
-  TcpListener(std::shared_ptr<AsioRuntime> runtime, std::size_t connections_max);
+  TcpListener(std::shared_ptr<AsioRuntime> runtime, const TcpOptions& options);
 
   /// Errors: invalid_config (unknown host name), io_error (the port is not available).
   Result<void> bind(const HostPort& address);
@@ -37,6 +38,7 @@ class TcpListener : public std::enable_shared_from_this<TcpListener> {
 
   void accept_next(Port& port);
   void accept_some(Port& port);
+  std::size_t connections() const { return static_cast<std::size_t>(slots_.use_count() - 1); }
   void take(UniqueFd socket);
   void accept_later(Port& port);
   void complain(LogLevel level, const std::string& text);
@@ -49,6 +51,7 @@ class TcpListener : public std::enable_shared_from_this<TcpListener> {
   boost::asio::ip::tcp::endpoint endpoint_;  ///< of the first port
   Fn<void(std::unique_ptr<Stream>)> accepted_;
   const std::size_t connections_max_;
+  const std::size_t accepts_per_turn_max_;
   std::shared_ptr<const void> slots_;  ///< each open connection holds a reference, which counts it
   VanishedPeers vanished_;
   Instant silent_until_ = {};  ///< complain() logs nothing before
