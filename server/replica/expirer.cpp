@@ -17,6 +17,7 @@ constexpr std::size_t kEntriesMax = 256;  ///< appended at once
 
 void Expirer::follow(bool leads) {
   leads_ = leads;
+  entries_ = 1;
   if (leads_) check_later();
 }
 
@@ -27,7 +28,7 @@ void Expirer::check_later() {
     if (self == nullptr) return;
     self->is_scheduled_ = false;
     if (!self->leads_) return;
-    if (!self->is_appending_ && self->is_due()) self->append();
+    if (!self->is_appending_) self->is_due() ? self->append() : self->halve_entries();
     self->check_later();
   });
 }
@@ -53,13 +54,15 @@ void Expirer::append() {
       });
 }
 
+void Expirer::halve_entries() { entries_ = std::max<std::size_t>(entries_ / 2, 1); }
+
 /// Commands wait while keys are removed. So the number of entries grows only while clients add more
 /// keys than the entries remove, and not because many keys expire at once.
 void Expirer::adapt_entries(std::uint64_t expiring_before, std::uint64_t expired_before) {
   const bool were_full =
       expired_before + entries_ * kv::kDueKeysPerExpireMax <= store_->expired_key_count();
   if (!were_full) {
-    entries_ = std::max<std::size_t>(entries_ / 2, 1);
+    halve_entries();
   } else if (expiring_before < store_->expiring_key_count()) {
     entries_ = std::min(2 * entries_, kEntriesMax);
   }

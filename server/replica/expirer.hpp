@@ -25,6 +25,7 @@ class Expirer : public std::enable_shared_from_this<Expirer> {
   void check_later();
   bool is_due() const;
   void append();
+  void halve_entries();
   void adapt_entries(std::uint64_t expiring_before, std::uint64_t expired_before);
 
   std::shared_ptr<Runtime> runtime_;
