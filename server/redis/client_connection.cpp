@@ -69,7 +69,11 @@ void ClientConnection::on_readable() {
 void ClientConnection::handle_requests() {
   wait_ = Wait::nothing;
   count_memory();
-  while (handle_next_request()) {
+  // Requests without a reply, such as empty lines, reach no other limit.
+  for (std::size_t handled = 1; handle_next_request(); ++handled) {
+    if (handled < session_.server->options.commands_in_flight_max) continue;
+    wait_for(Wait::room);
+    break;
   }
   submit_batches();
   flush_later();
@@ -381,10 +385,14 @@ void ClientConnection::flush() {
   wait_is_over() ? handle_requests() : submit_batches();
 }
 
-/// Many clients send a whole pipeline before they read. Both sides would then wait for ever.
+/// Many clients send a whole pipeline before they read. Both sides would then wait for ever. The
+/// connection takes at most half of the memory that is left, so that other clients get no OOM.
 bool ClientConnection::stores_requests() const {
-  return stream_.awaits_room() &&
-         received_.unread_bytes() < session_.server->options.bytes_in_flight_max;
+  const ServerContext& server = *session_.server;
+  const std::size_t stored = received_.unread_bytes();
+  if (!stream_.awaits_room() || stored >= server.options.bytes_in_flight_max) return false;
+  return server.options.memory_max == 0 ||
+         server.used_memory() + stored < server.options.memory_max;
 }
 
 void ClientConnection::write_replies() {

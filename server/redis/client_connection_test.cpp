@@ -280,6 +280,17 @@ TEST_F(ClientConnectionTest, StoresAPipelineOfAClientThatReadsOnlyAfterIt) {
   EXPECT_EQ(client.received.size(), 3900 * (993 + 8U));
 }
 
+TEST_F(ClientConnectionTest, StoredRequestsLeaveMemoryForOtherClients) {
+  start({.unsent_bytes_max = 1000, .memory_max = 1'000'000});
+  Client& client = connect();
+  client.reads = false;
+  for (int i = 0; i < 3000; ++i)
+    client.to_send += "ECHO " + std::string(993, 'x') + "\r\n";
+  for (int i = 0; i < 500; ++i)
+    answer();
+  EXPECT_EQ(ask(connect(), "SET k v\r\n"), "+OK\r\n");
+}
+
 TEST_F(ClientConnectionTest, MalformedBytesEndTheConnectionAfterEarlierReplies) {
   start();
   Client& client = connect();
