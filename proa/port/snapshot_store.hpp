@@ -39,7 +39,7 @@ class SnapshotStore {
   virtual Result<std::unique_ptr<SnapshotSink>> create(const SnapshotMeta& meta) = 0;
   /// Newest first: by term, then by index, then by the order of their creation.
   virtual Result<std::vector<SnapshotMeta>> list() const = 0;
-  /// The source may outlive this store. Errors: snapshot_not_found; corrupt for a wrong checksum.
+  /// The source may outlive this store and overlap its calls. Errors: snapshot_not_found, corrupt.
   virtual Result<OpenSnapshot> open(const std::string& id) const = 0;
   /// Removes a snapshot that the state machine refuses. For Raft::restore the loop calls it.
   virtual Result<void> remove(const std::string& id) {
