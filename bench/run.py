@@ -5,8 +5,8 @@
                  [--starts 11] [--seconds 2] [--clients 1 16 256 1024] [--proposers loop thread]
                  [--against OTHER-BIN-FOLDER]
 
-Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, server, start,
-memory, restores and failover. Programs that are compared run in turn, so that other load affects all of them.
+Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, server, pauses,
+start, memory, restores and failover. Programs that are compared run in turn, so that other load affects all of them.
 --quick takes about a minute. --docs also writes tables, bars and a plot to docs/. The second line of
 options is for writes and machine; --against also measures the programs of another build. The exit status is
 1 only if a command failed.
@@ -22,6 +22,7 @@ import failover
 import long_log
 import machine
 import memory
+import pauses
 import plot
 import redis_benchmark
 import restores
@@ -97,6 +98,15 @@ def measure_server(arguments):
              redis_benchmark.server_table(rates)], redis_benchmark.server_bars(rates))
 
 
+def measure_pauses(arguments):
+    if why := redis_benchmark.missing():
+        return [f"Pauses are skipped: {why}"], []
+    keys = 50_000 if arguments.quick else 3_000_000
+    with folder_for(arguments, "pauses") as folder:
+        waits = pauses.measure(arguments.binaries / "proa", folder, keys, 0.2 if arguments.quick else 3)
+    return [f"With {keys:,} keys that expire, while 50 clients write with `-P 16`:", pauses.pauses_table(waits)], []
+
+
 def measure_start(arguments):
     entries = 500_000 if arguments.quick else 10_000_000
     if why := long_log.missing(pathlib.Path(arguments.data), entries):
@@ -135,8 +145,8 @@ def measure_failover(arguments):
 
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "tenfold": measure_tenfold,
-         "server": measure_server, "start": measure_start, "memory": measure_memory,
-         "restores": measure_restores, "failover": measure_failover}
+         "server": measure_server, "pauses": measure_pauses, "start": measure_start,
+         "memory": measure_memory, "restores": measure_restores, "failover": measure_failover}
 
 
 def parse_arguments():
@@ -176,7 +186,8 @@ def main():
         if arguments.docs:
             write_to_docs(part, "\n\n".join([*text, tables.bar_table(bars)] if bars else text))
         all_bars += bars
-    print(tables.bar_table(all_bars))
+    if all_bars:
+        print(tables.bar_table(all_bars))
 
 
 if __name__ == "__main__":
