@@ -6,10 +6,10 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, server, pauses,
-start, memory, restores and failover. Programs that are compared run in turn, so that other load affects all of them.
---quick takes about a minute. --docs also writes tables, bars and a plot to docs/. The second line of
-options is for writes and machine; --against also measures the programs of another build. The exit status is
-1 only if a command failed.
+start, memory, restores and failover. Programs that are compared run in turn, so that other load affects
+all of them. --quick takes about a minute. --docs also writes tables, bars and a plot to docs/. The second
+line of options is for writes and machine; --against also measures the programs of another build. The exit
+status is 1 only if a command failed.
 """
 
 import argparse
@@ -104,7 +104,8 @@ def measure_pauses(arguments):
     keys = 50_000 if arguments.quick else 3_000_000
     with folder_for(arguments, "pauses") as folder:
         waits = pauses.measure(arguments.binaries / "proa", folder, keys, 0.2 if arguments.quick else 3)
-    return [f"With {keys:,} keys that expire, while 50 clients write with `-P 16`:", pauses.pauses_table(waits)], []
+    return [f"With {keys:,} keys that expire, while 50 clients write with `-P 16`:",
+            pauses.pauses_table(waits)], []
 
 
 def measure_start(arguments):

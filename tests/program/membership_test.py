@@ -277,7 +277,8 @@ class Lagging(MembershipTest):
 
         def wait_for(followers: int) -> None:
             deadline = time.monotonic() + WAIT
-            while not any(f"connected_slaves:{followers}" in client("INFO", "replication") for client in clients):
+            line = f"connected_slaves:{followers}"
+            while not any(line in client("INFO", "replication") for client in clients):
                 self.assertLess(time.monotonic(), deadline)
                 self.until_answered(clients[0], "SET", "k", "v")
 
