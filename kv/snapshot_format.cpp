@@ -159,18 +159,20 @@ Result<void> write_snapshot(const TableImage& image, std::optional<UnixTime> log
     bytes.number(key.modified.value);
     bytes.fixed32(key.hash);
   }
-  for (const auto& shard : image.shards()) {
-    for (const Shard::Slot& slot : shard->slots) {
-      for (const auto& [key, item] : slot.bucket->items) {
-        bytes.byte(kString);
-        bytes.number(item.modified.value);
-        if (log_time)
-          bytes.number(static_cast<std::uint64_t>(slot.bucket->deadline_of(key).milliseconds));
-        bytes.string(view_of(key.text));
-        bytes.string(item.value);
-        if (bytes.size() >= kBlockBytes) PROA_TRY(write_block(bytes, chain, sink));
-      }
+  const auto write_keys = [&](const Bucket& bucket) -> Result<void> {
+    for (const auto& [key, item] : bucket.items) {
+      bytes.byte(kString);
+      bytes.number(item.modified.value);
+      if (log_time) bytes.number(static_cast<std::uint64_t>(bucket.deadline_of(key).milliseconds));
+      bytes.string(view_of(key.text));
+      bytes.string(item.value);
+      if (bytes.size() >= kBlockBytes) PROA_TRY(write_block(bytes, chain, sink));
     }
+    return {};
+  };
+  for (const auto& shard : image.shards()) {
+    for (const Shard::Slot& slot : shard->slots)
+      PROA_TRY(write_keys(*slot.bucket));
   }
   if (bytes.size() > 0) PROA_TRY(write_block(bytes, chain, sink));
   return write_block(bytes, chain, sink);
