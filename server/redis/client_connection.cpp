@@ -386,7 +386,7 @@ void ClientConnection::flush() {
 }
 
 /// Many clients send a whole pipeline before they read. Both sides would then wait for ever. The
-/// connection takes at most half of the memory that is left, so that other clients get no OOM.
+/// connection takes at most half of the memory that is left, so it alone causes no OOM.
 bool ClientConnection::stores_requests() const {
   const ServerContext& server = *session_.server;
   const std::size_t stored = received_.unread_bytes();
