@@ -10,7 +10,7 @@ proa_library(store
   HEADERS buffered_file_system.hpp detail/directory.hpp detail/header.hpp
           detail/json_member.hpp detail/little_endian.hpp detail/log_outline.hpp
           detail/snapshot_meta_json.hpp detail/wal_format.hpp detail/wal_index.hpp
-          detail/wal_records.hpp detail/wal_recovery.hpp detail/wal_segment.hpp
+          detail/wal_partly_read.hpp detail/wal_records.hpp detail/wal_recovery.hpp detail/wal_segment.hpp
           detail/wal_spares.hpp detail/wal_writer.hpp file_snapshot_store.hpp
           file_stable_store.hpp memory_log_store.hpp memory_snapshot_store.hpp
           memory_stable_store.hpp peers_json.hpp storage.hpp wal.hpp

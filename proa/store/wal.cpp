@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proa/store/detail/directory.hpp"
+#include "proa/store/detail/wal_partly_read.hpp"
 #include "proa/store/detail/wal_writer.hpp"
 
 namespace proa {
@@ -17,14 +18,7 @@ constexpr int kReadsMax = 8;  // tries of a read whose segments are recycled mea
 }  // namespace
 
 struct Wal::Shared : store::WalShared {
-  /// The batch at which the last read ended, if it has more entries: the next read probably goes on
-  /// there. So a large batch that is read in parts is read from disk once.
-  struct Kept {
-    std::uint64_t batch = 0;  ///< its sequence
-    LogIndex last = {};
-    EntryView entries = {};
-  };
-  Guarded<Kept> kept;
+  Guarded<store::PartlyReadBatches> partly_read;
 };
 class Wal::Writer : public store::WalWriter {
   using store::WalWriter::WalWriter;
@@ -71,7 +65,10 @@ Result<void> Wal::write(const LogBatch& batch) {
 }
 
 Result<void> Wal::truncate_prefix(LogIndex last_removed) {
-  return unless_failed([&] { return writer_->truncate_prefix(last_removed); });
+  return unless_failed([&] {
+    shared_->partly_read.with([&](auto& batches) { batches.drop_up_to(last_removed); });
+    return writer_->truncate_prefix(last_removed);
+  });
 }
 
 bool Wal::ready_for(std::size_t bytes) const {
@@ -187,11 +184,6 @@ Result<EntryView> Wal::read(IndexRange range, std::size_t bytes_max) const {
   std::optional<Error> damage;
   for (int attempt = 0; attempt < kReadsMax; ++attempt) {
     auto read = read_once(range, bytes_max);
-    if (read) {
-      shared_->kept.with([&](Shared::Kept& kept) {
-        if (kept.last <= read->last_index()) kept = {};
-      });
-    }
     if (read || read.error().code != Errc::corrupt) return read;
     // The segment may have been recycled during the read. The same error twice is corruption.
     if (damage && *damage == read.error()) return read;
@@ -216,9 +208,11 @@ Result<EntryView> Wal::read_once(IndexRange range, std::size_t bytes_max) const 
       const EntryView part = batch.sub(wanted);
       const std::size_t room = bytes_max - std::min(bytes_max, entries.encoded_bytes());
       const EntryView fitting = part.prefix(SIZE_MAX, room);
-      if (!entries.empty() && fitting.encoded_bytes() > room) return entries;
-      entries.append(fitting);
-      if (fitting.size() < part.size()) return entries;
+      if (entries.empty() || fitting.encoded_bytes() <= room) entries.append(fitting);
+      if (entries.last_index() < place.live.last) {
+        shared_->partly_read.with([&](auto& batches) { batches.keep(place.batch, batch); });
+        return entries;
+      }
       range.first = next(entries.last_index());
       if (range.empty()) return entries;
     }
@@ -228,9 +222,8 @@ Result<EntryView> Wal::read_once(IndexRange range, std::size_t bytes_max) const 
 }
 
 Result<EntryView> Wal::read_place(const store::BatchPlace& place) const {
-  EntryView kept = shared_->kept.with([&](const Shared::Kept& last) {
-    return last.batch == place.batch ? last.entries : EntryView{};
-  });
+  EntryView kept =
+      shared_->partly_read.with([&](auto& batches) { return batches.take(place.batch); });
   if (!kept.empty()) return kept;
   const store::Segment& segment = *place.segment;
   PROA_TRY(const store::FoundBatch batch, store::read_batch(segment, place.offset));
@@ -245,11 +238,7 @@ Result<EntryView> Wal::read_place(const store::BatchPlace& place) const {
                                    to_string(place.live.first) +
                                    ": the batch does not match its checksum");
   }
-  PROA_TRY(EntryView entries, store::decode_entries(segment, place.offset, batch));
-  shared_->kept.with([&](Shared::Kept& last) {
-    last = {.batch = place.batch, .last = place.live.last, .entries = entries};
-  });
-  return entries;
+  return store::decode_entries(segment, place.offset, batch);
 }
 
 WalCounters Wal::counters() const {

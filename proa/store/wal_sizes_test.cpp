@@ -285,6 +285,22 @@ TEST_F(WalSizes, ReadABatchOnceThatIsReadInParts) {
   EXPECT_FALSE(log_->read(all, SIZE_MAX)) << "it is not kept after its last entry was read";
 }
 
+TEST_F(WalSizes, ReadABatchOnceForEachOfFourFollowers) {
+  start();
+  for (std::uint64_t batch = 0; batch < 5; ++batch)
+    ASSERT_TRUE(log_->write({.entries = commands(10 * batch + 1, 10, 100)}));
+  const auto read = [&](std::uint64_t index) { return log_->read({{index}, {index}}, SIZE_MAX); };
+  for (std::uint64_t batch = 0; batch < 5; ++batch) {
+    ASSERT_TRUE(read(10 * batch + 1));
+    flip_bit(0, kFirstBatch + batch * kBlock + 200);
+  }
+  EXPECT_FALSE(read(2)) << "the fifth batch took its place";
+  for (const std::uint64_t part : {2U, 10U}) {
+    for (std::uint64_t batch = 4; batch > 0; --batch)
+      EXPECT_TRUE(read(10 * batch + part)) << batch;
+  }
+}
+
 TEST_F(WalSizes, TellWhichEntriesFitAnAmountOfBytes) {
   segment_bytes_ = WalOptions::kSegmentBytesMin;
   start();
