@@ -248,7 +248,7 @@ class Consensus {
   void on(Instant now, const Received<InstallSnapshotRequest>& received);
   void on(Instant now, const SnapshotInstalled& installed);
   void on(Instant now, const Replied<InstallSnapshotReply>& replied);
-  void compact(LogIndex too_old = {});
+  void compact(LogIndex too_old = {}, LogIndex earlier_snapshot = {});
   void lack_entries_for(Progress& peer);
   void send_snapshot(const Leader& leader, Progress& peer);
   void adopt_snapshot(const SnapshotMeta& snapshot);

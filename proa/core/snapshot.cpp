@@ -13,20 +13,26 @@ void Consensus::on(Instant, const SnapshotTaken& taken) {
   if (last.index <= snapshot_.index) return;  // a newer snapshot was installed in the meantime
   PROA_ASSERT(last.index <= sent_to_fsm_);
   PROA_ASSERT(log_.term_at(last.index) == last.term);
-  snapshot_ = last;
-  compact(taken.too_old);
+  const LogIndex earlier = std::exchange(snapshot_, last).index;
+  compact(taken.too_old, earlier);
 }
 
 /// Removes the entries that the snapshot covers, except the last trailing_logs: a follower that is
 /// a little behind then needs no snapshot. A follower that gets a snapshot also needs the entries
-/// after it, or the next snapshot would follow. The removal may run before earlier writes, so
-/// entries that are not durable yet stay.
-void Consensus::compact(LogIndex too_old) {
+/// after it, or the next snapshot would follow. So does a follower that takes entries and has all
+/// of the snapshot before this one: under load, trailing_logs are written within one slow sync. The
+/// removal may run before earlier writes, so entries that are not durable yet stay.
+void Consensus::compact(LogIndex too_old, LogIndex earlier_snapshot) {
   const std::uint64_t last = last_index().value;
   LogIndex last_removed{last - std::min(last, options_.trailing_logs)};
   if (const Leader* leader = leading()) {
-    for (const Progress& peer : leader->peers)
+    for (const Progress& peer : leader->peers) {
       last_removed = std::min(last_removed, peer.catches_up_from.value_or(last_removed));
+      const bool takes_entries =
+          peer.mode == Progress::Mode::pipeline && answered_lately(now_, peer);
+      if (takes_entries && earlier_snapshot <= peer.match_index)
+        last_removed = std::min(last_removed, peer.match_index);
+    }
   }
   last_removed =
       std::min({std::max(last_removed, too_old), snapshot_.index, pending_writes_.durable_index()});

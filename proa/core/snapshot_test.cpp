@@ -379,6 +379,21 @@ TEST(SendSnapshot, KeepsTheEntriesThatTheFollowerNeedsAfterIt) {
   EXPECT_EQ(effects.entries_now[0].entries, (IndexRange{{6}, {7}}));
 }
 
+TEST(SendSnapshot, IsNotNeededByAFollowerThatLagsByLessThanASnapshot) {
+  std::vector<Sent> probes;
+  Consensus server = compacted_leader(probes);
+  server.step(late(), acknowledged(b, probes[0]));
+  server.step(late(), acknowledged(c, probes[1]));
+  for (const std::uint64_t last : {8U, 9U}) {  // b answers no more
+    server.step(late(), Proposed{.first = {last}});
+    const Effects effects = take_and_persist(server, late());
+    server.step(late(), acknowledged(c, carry_out(server, effects.entries_now.back(), late())));
+    server.take_effects();
+    server.step(late(), SnapshotTaken{meta({{2}, {last}})});
+    EXPECT_EQ(server.take_effects().compact, LogIndex{last == 8 ? 7U : 9U});
+  }
+}
+
 TEST(SendSnapshot, KeepsNoEntriesThatTakeTooMuchOfTheDisk) {
   std::vector<Sent> probes;
   Consensus server = compacted_leader(probes);
