@@ -34,6 +34,9 @@ constexpr int kStandDownTimeouts = 2;
 /// voters are asked if the round is unanswered after this time.
 constexpr Duration kQuickReadRound = std::chrono::milliseconds{2};
 
+/// For so long after a read, a leader commits only what its own disk has; see advance_commit.
+constexpr Duration kReadsExpected = std::chrono::seconds{5};
+
 /// The shortest time between two checks whether a leader still hears from a majority, as
 /// hashicorp/raft's minCheckInterval.
 constexpr Duration kLeaseCheckPaceMin = std::chrono::milliseconds{10};

@@ -17,9 +17,10 @@ bool has_answered(const Leader& leader, const Progress& peer) {
 
 /// A linearizable read without a log entry (thesis §6.4): it sees all entries that are committed
 /// now, and a majority must confirm this leader afterwards.
-void Consensus::on(Instant, const ReadRequested& requested) {
+void Consensus::on(Instant now, const ReadRequested& requested) {
   Leader* leader = leading();
   if (leader == nullptr) return fail_proposal(requested.id, 1, not_leader());
+  if (!requested.verify_only) leader->reads_until = now + kReadsExpected;
   if (requested.unconfirmed && leader->first_index <= commit_index_) {
     effects_.complete.push_back({.first = requested.id, .index = commit_index_});
     return;

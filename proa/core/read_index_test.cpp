@@ -45,6 +45,22 @@ TEST(ReadIndex, IsTheCommitIndexOnceAMajorityHasConfirmed) {
   EXPECT_EQ(done(server), (std::vector{Completion{.first = {7}, .index = {2}}}));
 }
 
+// A read of a committed entry would wait for that disk, because only durable entries are applied.
+TEST(ReadIndex, KeepsTheCommitIndexWithinTheLeadersDiskForAWhile) {
+  for (const Duration later : {Duration{}, kReadsExpected}) {
+    Consensus server = leader();
+    server.step(late(), ReadRequested{.id = {7}});
+    server.step(late(), Proposed{.first = {8}});
+    const Effects effects = server.take_effects();
+    const Instant now = late() + later;
+    server.step(now, acknowledged(b, carry_out(server, effects.entries_now.at(0), now)));
+    server.step(now, acknowledged(c, carry_out(server, effects.entries_now.at(1), now)));
+    EXPECT_EQ(server.view().commit_index, LogIndex{later == Duration{} ? 2U : 3U});
+    server.step(now, Persisted{effects.write->ticket});
+    EXPECT_EQ(server.take_effects().apply, (IndexRange{{3}, {3}}));
+  }
+}
+
 // The leader's state machine has the new state before the core knows that. A follower with the old
 // index would show the old state afterwards.
 TEST(ReadIndex, WaitsWhileTheStateMachineRestoresABackup) {
