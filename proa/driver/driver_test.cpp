@@ -244,7 +244,7 @@ TEST_F(DriverOfAServer, WaitsAShortTimeForAsManyProposalsAsTheLastRoundHad) {
   propose();
   run_for(std::chrono::microseconds{50});
   EXPECT_EQ(journal.take(), "");
-  settle();
+  run_for(ProposalBatcher::kPauseMax);
   EXPECT_EQ(journal.take(), "append6..6>b flush write6..6");
 }
 
@@ -258,7 +258,7 @@ TEST_F(DriverOfAServer, TakesNoTurnAtTheEndOfAPauseThatProposalsHaveEnded) {
   run_for(std::chrono::microseconds{50});
   ASSERT_EQ(listener->view.durable_index, LogIndex{8});
   const std::size_t turns = listener->turns;
-  settle();
+  run_for(ProposalBatcher::kPauseMax);
   EXPECT_EQ(listener->turns, turns);
 }
 

@@ -58,8 +58,7 @@ void ProposalBatcher::begin_pause(Instant now, std::size_t expected) {
   }
   paused_ = false;
   expected_ = expected;
-  const Duration to_send = kPausePerCommand * static_cast<Duration::rep>(expected);
-  pause_ends_ = now + std::min({kPauseToWake + to_send, round_time_ / 2, kPauseMax});
+  pause_ends_ = now + std::min(round_time_ / 2, kPauseMax);
 }
 
 void ProposalBatcher::end_pause(std::size_t commands) {

@@ -17,9 +17,7 @@ namespace proa::driver {
 class ProposalBatcher {
  public:
   static constexpr std::size_t kNoRound = SIZE_MAX;
-  /// A pause lasts until the callers have woken and sent, but at most half as long as a round.
-  static constexpr Duration kPauseToWake = std::chrono::microseconds{150};
-  static constexpr Duration kPausePerCommand = std::chrono::microseconds{2};
+  /// A pause lasts until the callers have sent, but at most half as long as a round.
   static constexpr Duration kPauseMax = std::chrono::milliseconds{2};
   static constexpr unsigned kMissesMax = 4;  ///< pauses in a row that ended with too few proposals
   static constexpr unsigned kRoundsWithoutPause = 256;  ///< after that many misses

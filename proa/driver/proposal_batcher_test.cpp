@@ -34,8 +34,8 @@ TEST_F(RoundsOfALeader, AreOneAtATime) {
 TEST_F(RoundsOfALeader, WaitAShortTimeForAsManyCommandsAsTheLastRoundHad) {
   round(5, 2ms);
   EXPECT_EQ(batcher.proposals_min(now), 5U);
-  EXPECT_EQ(batcher.pause(), now + 160us);
-  EXPECT_EQ(batcher.proposals_min(now + 160us), 1U);
+  EXPECT_EQ(batcher.pause(), now + 1ms) << "half a round";
+  EXPECT_EQ(batcher.proposals_min(now + 1ms), 1U);
 }
 
 // Otherwise two groups of callers would take turns for good.
@@ -43,12 +43,7 @@ TEST_F(RoundsOfALeader, WaitForThemBeyondTheProposalsThatWaitAlready) {
   batcher.on_round(now, 100, {100});
   batcher.on_committed(now + 2ms, {100}, 156);
   EXPECT_EQ(batcher.proposals_min(now + 2ms), 256U);
-  EXPECT_EQ(batcher.pause(), now + 2ms + 662us);
-}
-
-TEST_F(RoundsOfALeader, PauseForNoMoreThanHalfARound) {
-  round(5, 80us);
-  EXPECT_EQ(batcher.pause(), now + 40us);
+  EXPECT_EQ(batcher.pause(), now + 3ms);
 }
 
 TEST_F(RoundsOfALeader, PauseOnlyShortlyAfterAVeryLargeRound) {
