@@ -5,7 +5,7 @@ proa_library(driver
           errors.hpp follower_order.hpp fsm_call.hpp fsm_restore.hpp hard_state.hpp header_check.hpp
           inbox.hpp lane_task.hpp leader_link.hpp load_metrics.hpp log.hpp log_cache.hpp log_writer.hpp
           open_requests.hpp peer_link.hpp peer_links.hpp pending_callers.hpp pending_entries.hpp
-          probe.hpp proposal.hpp proposal_batcher.hpp proposer.hpp queries.hpp resource_use.hpp
+          probe.hpp proposal.hpp proposal_batcher.hpp proposer.hpp queries.hpp read_load.hpp resource_use.hpp
           round_splitting.hpp round_times.hpp slow_writes.hpp snapshot_installer.hpp snapshot_pause.hpp
           snapshot_receiver.hpp snapshot_sender.hpp snapshot_taker.hpp state_copier.hpp state_metrics.hpp
           turn.hpp user_restore.hpp
@@ -21,6 +21,6 @@ proa_library(driver
           driver_test.cpp errors_test.cpp
           follower_order_test.cpp fsm_call_test.cpp fsm_restore_test.cpp hard_state_test.cpp header_check_test.cpp
           inbox_test.cpp lane_task_test.cpp log_cache_test.cpp metrics_test.cpp pending_callers_test.cpp
-          pending_entries_test.cpp proposal_batcher_test.cpp round_splitting_test.cpp slow_writes_test.cpp
-          snapshot_installer_test.cpp snapshot_pause_test.cpp user_restore_test.cpp
+          pending_entries_test.cpp proposal_batcher_test.cpp read_load_test.cpp round_splitting_test.cpp
+          slow_writes_test.cpp snapshot_installer_test.cpp snapshot_pause_test.cpp user_restore_test.cpp
   TEST_DEPS store testing)

@@ -5,11 +5,23 @@
 #include "proa/driver/errors.hpp"
 
 namespace proa::driver {
+namespace {
+
+bool is_read(const Call& call) {
+  return std::holds_alternative<ReadCall>(call) || std::holds_alternative<ReadIndexCall>(call) ||
+         std::holds_alternative<VerifyCall>(call);
+}
+
+}  // namespace
 
 void Driver::take_calls() {
   if (!running()) return;
-  for (Call& call : parts_.inbox->take_calls())
+  bool reads = false;
+  for (Call& call : parts_.inbox->take_calls()) {
+    reads = reads || is_read(call);
     take(std::move(call));
+  }
+  if (reads) writer_.reads().on_read(parts_.runtime->now());
   request_turn();
 }
 

@@ -103,7 +103,8 @@ void LogWriter::run(std::shared_ptr<Job> job) {
   job->begun = parts_->runtime->now();
   const std::size_t bytes = job->batch.entries.encoded_bytes();
   if (core::kWriteBytesPerLimit <= bytes) around_.turn.step(core::LargeWriteBegun{bytes});
-  const bool is_short = !job->is_large() && parts_->logs->ready_for(bytes);
+  const bool is_short =
+      !job->is_large() && !reads_.write_delays_reads(job->begun) && parts_->logs->ready_for(bytes);
   Fn<void()> task = lifetime_.task<&LogWriter::finished>(this, std::move(job));
   is_short ? around_.log_lane.post_short(std::move(task)) : around_.log_lane.post(std::move(task));
 }
@@ -112,6 +113,7 @@ void LogWriter::finished(const Job& job) {
   busy_ = false;
   if (!job.result) return failed(job.result.error());
   report(job);
+  reads_.on_written(job.took);
   const std::size_t bytes = job.batch.entries.encoded_bytes();
   slow_writes_.note({.begun = job.begun, .ended = parts_->runtime->now(), .bytes = bytes},
                     *parts_->logs);

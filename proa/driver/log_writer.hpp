@@ -7,6 +7,7 @@
 #include "proa/core/effects.hpp"
 #include "proa/driver/lane_task.hpp"
 #include "proa/driver/probe.hpp"
+#include "proa/driver/read_load.hpp"
 #include "proa/driver/slow_writes.hpp"
 #include "proa/driver/turn.hpp"
 #include "proa/port/log_store.hpp"
@@ -59,6 +60,7 @@ class LogWriter {
   /// Tasks that are on the lanes still run, but their ends start no further ones.
   void stop() { lifetime_.end(); }
   std::size_t waiting() const { return waiting_.size(); }
+  ReadLoad& reads() { return reads_; }
 
  private:
   struct Job;
@@ -76,6 +78,7 @@ class LogWriter {
   std::shared_ptr<const DiskParts> parts_;  ///< tasks of the lane share it
   Surroundings around_;
   SlowWrites slow_writes_;
+  ReadLoad reads_;
   std::deque<std::shared_ptr<Job>> waiting_;
   std::size_t written_since_prepared_ = 0;
   bool busy_ = false;

@@ -1,0 +1,44 @@
+#include "proa/driver/read_load.hpp"
+
+#include <gtest/gtest.h>
+
+namespace proa::driver {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Instant kStart{10s};
+
+ReadLoad after_writes_of(Duration time) {
+  ReadLoad load;
+  for (int write = 0; write < 20; ++write)
+    load.on_written(time);
+  return load;
+}
+
+TEST(ReadLoad, KeepsSlowWritesFromTheLoopForASecondAfterARead) {
+  ReadLoad load = after_writes_of(1ms);
+  EXPECT_FALSE(load.write_delays_reads(kStart));
+  load.on_read(kStart);
+  EXPECT_TRUE(load.write_delays_reads(kStart + 999ms));
+  EXPECT_FALSE(load.write_delays_reads(kStart + 1s));
+}
+
+TEST(ReadLoad, LeavesQuickWritesOnTheLoop) {
+  ReadLoad load = after_writes_of(300us);
+  load.on_written(1500us);
+  load.on_read(kStart);
+  EXPECT_FALSE(load.write_delays_reads(kStart));
+}
+
+TEST(ReadLoad, OfAFollowerShowsInHeartbeatsThatComeEarly) {
+  ReadLoad load = after_writes_of(1ms);
+  load.on_heartbeat(kStart);
+  load.on_heartbeat(kStart + 100ms);
+  EXPECT_FALSE(load.write_delays_reads(kStart + 100ms));
+  load.on_heartbeat(kStart + 110ms);
+  EXPECT_TRUE(load.write_delays_reads(kStart + 110ms));
+}
+
+}  // namespace
+}  // namespace proa::driver
