@@ -148,7 +148,7 @@ struct DriverOfAServer : ::testing::Test {
     journal.take();
   }
 
-  void propose(std::size_t count = 1) {
+  void propose(std::size_t count = 1, const std::string& command = "command") {
     for (std::size_t at = 0; at < count; ++at) {
       Promise<Applied> promise{runtime};
       promise.future().then([this](Result<Applied> result) {
@@ -157,7 +157,7 @@ struct DriverOfAServer : ::testing::Test {
                           (result.error().outcome == Outcome::unknown ? "?" : ""));
       });
       const Inbox::Pushed pushed = inbox->push(
-          Proposal{.data = SharedBytes::copy_of("command"), .waiter = std::move(promise)});
+          Proposal{.data = SharedBytes::copy_of(command), .waiter = std::move(promise)});
       if (pushed != Inbox::Pushed::wake_loop) continue;
       runtime->loop().post([this] { driver->take_calls(); });
     }

@@ -122,6 +122,18 @@ TEST_F(DriverWithFewBytes, TakesOneRoundAndThenWaitsForItsDisk) {
   EXPECT_EQ(answered(), "ok3 ok4 ok5 ok6");
 }
 
+TEST_F(DriverWithLimits, BeginsRoundsOfLimitedSizeWithoutAPause) {
+  become_leader();
+  propose(5, std::string(Proposer::kRoundBytes / 2, 'x'));
+  run_for(8ms);
+  EXPECT_EQ(stand(), "last 4, committed 2, durable 4");
+  accept_append("b");
+  settle();
+  accept_append("b");
+  run_for(100us);
+  EXPECT_EQ(stand(), "last 6, committed 4, durable 6");
+}
+
 // The limit counts the bytes that are not durable. It does not wait for the state machine, and the
 // end of a write requests the turn in which the next round begins.
 TEST_F(DriverWithFewBytes, TakesTheNextRoundAsSoonAsTheLastIsDurable) {

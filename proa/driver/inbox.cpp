@@ -1,5 +1,6 @@
 #include "proa/driver/inbox.hpp"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -71,12 +72,18 @@ Inbox::Pushed Inbox::push(Call&& call) {
 }
 
 std::size_t Inbox::take_proposals(std::size_t count_min, std::vector<Proposal>& into,
-                                  std::size_t count_max) {
+                                  std::size_t count_max, std::size_t bytes_max) {
   PROA_ASSERT(into.empty());
   return state_.with([&](State& state) {
     state.wake_at = count_min;
     if (state.proposals.size() < count_min) return state.proposals.size();
     if (state.proposals.empty()) return std::size_t{0};
+    if (state.proposal_bytes > bytes_max) {
+      std::size_t count = 0;
+      for (std::size_t bytes = 0; bytes < bytes_max; ++count)
+        bytes += state.proposals[count].bytes();
+      count_max = std::min(count_max, count);
+    }
     into.swap(state.proposals);
     state.proposal_bytes = 0;
     state.wake_at = 1;

@@ -43,11 +43,12 @@ class Inbox {
   Pushed push_all(std::span<Proposal> proposals, std::size_t& taken);
   Pushed push(Call&& call);
 
-  /// Takes the oldest proposals, up to `count_max`, if at least `count_min` wait. Otherwise takes
-  /// none, and the loop is woken when so many wait; SIZE_MAX: never. `into` must be empty. Returns
-  /// how many are left. Proposals beyond `count_max` do not wake the loop again.
+  /// Takes the oldest proposals if at least `count_min` wait: up to `count_max`, and none after the
+  /// one that reaches `bytes_max`. Otherwise takes none, and the loop is woken when so many wait;
+  /// SIZE_MAX: never. `into` must be empty. Returns how many are left. Those do not wake the loop
+  /// again.
   std::size_t take_proposals(std::size_t count_min, std::vector<Proposal>& into,
-                             std::size_t count_max = SIZE_MAX);
+                             std::size_t count_max = SIZE_MAX, std::size_t bytes_max = SIZE_MAX);
   std::vector<Call> take_calls();
   struct Held {
     std::size_t proposals = 0;

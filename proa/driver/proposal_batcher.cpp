@@ -19,6 +19,11 @@ Instant ProposalBatcher::pause() {
   return pause_ends_;
 }
 
+void ProposalBatcher::cancel_pause() {
+  expected_ = 0;
+  pause_ends_ = Instant::never();
+}
+
 void ProposalBatcher::on_waiting(std::size_t proposals) {
   for (const Round& round : uncommitted_)
     proposals += round.commands;
@@ -47,8 +52,7 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
 void ProposalBatcher::on_lost_leadership() {
   uncommitted_.clear();
   splitting_ = {};
-  expected_ = 0;
-  pause_ends_ = Instant::never();
+  cancel_pause();
 }
 
 void ProposalBatcher::begin_pause(Instant now, std::size_t expected) {
@@ -68,8 +72,7 @@ void ProposalBatcher::end_pause(std::size_t commands) {
     misses_ = 0;
     rounds_without_pause_ = kRoundsWithoutPause;
   }
-  expected_ = 0;
-  pause_ends_ = Instant::never();
+  cancel_pause();
 }
 
 }  // namespace proa::driver

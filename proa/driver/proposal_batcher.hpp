@@ -29,6 +29,8 @@ class ProposalBatcher {
   /// Fewer proposals wait. Returns the time when proposals_min() falls to 1; never while a
   /// round is uncommitted.
   Instant pause();
+  /// The next round may begin with any number of proposals.
+  void cancel_pause();
 
   /// So many proposals are in no round yet.
   void on_waiting(std::size_t proposals);

@@ -19,11 +19,13 @@ Proposer::Proposer(ProposerParts parts, Surroundings around)
 
 void Proposer::propose(Instant now) {
   if (batcher_.open() > 0) {
-    batcher_.on_committed(now, around_.core.commit_index(), parts_.inbox->held().proposals);
+    const Inbox::Held waiting = parts_.inbox->held();
+    batcher_.on_committed(now, around_.core.commit_index(), waiting.proposals);
+    if (waiting.bytes >= kRoundBytes) batcher_.cancel_pause();
   }
   const std::size_t wanted = around_.core.leads() ? proposals_min(now) : 1;
   const std::size_t left =
-      parts_.inbox->take_proposals(wanted, submitted_, batcher_.proposals_max());
+      parts_.inbox->take_proposals(wanted, submitted_, batcher_.proposals_max(), kRoundBytes);
   report_waiting(left);
   batcher_.on_waiting(submitted_.size() + left);
   if (left > 0 && !submitted_.empty()) around_.turn.request_turn();

@@ -30,6 +30,10 @@ struct ProposerParts {
 /// the core appends. Threads: the loop.
 class Proposer {
  public:
+  /// A round ends with the proposal that reaches this size. The log cache drops whole rounds, so it
+  /// must have room for several, or the leader reads what it has just written for its followers.
+  static constexpr std::size_t kRoundBytes = std::size_t{4} << 20;
+
   /// All of these must outlive the proposer.
   struct Surroundings {
     core::Consensus& core;
