@@ -139,6 +139,7 @@ void ThreadRuntime::turn() {
   Turn::Sockets done{.handlers = handlers + found};
   if (found < SocketEvents::kEventsMax) done.drained_at = before;
   turn_.run(done);
+  if (context().io_is_used) run_handlers();  // all records of TLS leave before a short task syncs
   turns_->end();
   busy_ += now() - begun;
 }

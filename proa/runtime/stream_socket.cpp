@@ -17,13 +17,24 @@ void StreamSocket::read(std::span<std::byte> buffer, Handler handler) {
   if (buffer.empty()) return post(std::move(handler), {}, 0);
   if (!is_open()) return post(std::move(handler), boost::asio::error::operation_aborted, 0);
   PROA_ASSERT(!reading_);
+  if (has_more_) {
+    auto arrived = read_some(buffer);
+    if (!arrived) return post(std::move(handler), failed(std::move(arrived).error()), 0);
+    if (*arrived > 0) return post(std::move(handler), {}, *arrived);
+  }
   to_read_ = buffer;
   reading_ = std::move(handler);
   stream_->when_readable([this] { on_readable(); });
 }
 
+Result<std::size_t> StreamSocket::read_some(std::span<std::byte> buffer) {
+  auto arrived = stream_->read_some(buffer);
+  has_more_ = arrived && *arrived == buffer.size();
+  return arrived;
+}
+
 void StreamSocket::on_readable() {
-  auto arrived = stream_->read_some(to_read_);
+  auto arrived = read_some(to_read_);
   if (arrived && *arrived == 0) return stream_->when_readable([this] { on_readable(); });
   Handler handler = std::exchange(reading_, {});
   if (arrived) return handler({}, *arrived);

@@ -57,6 +57,7 @@ class StreamSocket {
   using Handler = Fn<void(ErrorCode, std::size_t)>;
 
   void read(std::span<std::byte> buffer, Handler handler);
+  Result<std::size_t> read_some(std::span<std::byte> buffer);
   void on_readable();
   void write(ByteView bytes, Handler handler);
   void on_writable();
@@ -68,6 +69,7 @@ class StreamSocket {
   std::optional<Error> failure_ = {};
   std::span<std::byte> to_read_ = {};
   Handler reading_ = {};
+  bool has_more_ = false;  ///< the last read filled its buffer, so the next need not wait
   ByteView to_write_ = {};
   Handler writing_ = {};
 };
