@@ -124,6 +124,24 @@ TEST(ReceiveBuffer, KeepsItsChunkBetweenMessagesOfAboutAMebibyte) {
   }
 }
 
+TEST(ReceiveBuffer, ShrinksOnlyWithoutUnreadBytes) {
+  ReceiveBuffer buffer(64);
+  receive(buffer, std::string(5000, 'x') + "rest");
+  SharedBytes taken = buffer.unread();
+  const std::weak_ptr chunk = taken.owner();
+  buffer.take(5000, Taken::kept);
+  buffer.shrink();
+  EXPECT_EQ(text_of(buffer.unread()), "rest");
+
+  buffer.take(4, Taken::kept);
+  buffer.shrink();
+  receive(buffer, "next");
+  EXPECT_TRUE(text_of(taken).ends_with("xrest"));
+  taken = {};
+  EXPECT_TRUE(chunk.expired());
+  EXPECT_EQ(text_of(buffer.unread()), "next");
+}
+
 TEST(ChunkPool, KeepsNoLargeChunk) {
   constexpr std::size_t kMebibyte = std::size_t{1} << 20;
   ChunkPool pool;

@@ -61,4 +61,12 @@ void ReceiveBuffer::take(std::size_t bytes, Taken how) {
   }
 }
 
+// take() has freed the largest chunks already, but the pool has those before them.
+void ReceiveBuffer::shrink() {
+  if (begin_ != end_ || chunk_.bytes == chunk_bytes_min_) return;
+  pool_ = {};
+  chunk_ = {};
+  begin_ = end_ = 0;
+}
+
 }  // namespace proa

@@ -118,6 +118,7 @@ bool ClientConnection::handle_next_request() {
       return false;
     }
     if (!request->has_value()) {
+      received_.shrink();  // thousands of clients may be idle
       input_ended_ ? finish() : await_bytes();
       return false;
     }

@@ -11,7 +11,8 @@
 namespace proa::resp {
 namespace {
 
-constexpr std::size_t kEndBytes = 2;  // of \r\n after an argument
+constexpr std::size_t kEndBytes = 2;            // of \r\n after an argument
+constexpr std::size_t kKeptArgumentsMax = 256;  // room for them stays between two requests
 
 Failure malformed(std::string what) {
   return refused(Errc::protocol_error, "Protocol error: " + std::move(what));
@@ -176,6 +177,7 @@ void RequestParser::reset() {
   count_.reset();
   argument_bytes_.reset();
   arguments_.clear();
+  if (arguments_.capacity() > kKeptArgumentsMax) arguments_.shrink_to_fit();
   refusal_.clear();
   skipped_bytes_ = 0;
 }

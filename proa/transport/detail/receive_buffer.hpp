@@ -24,6 +24,8 @@ class ReceiveBuffer {
   SharedBytes unread() const;        ///< all bytes that are not taken
   std::size_t unread_bytes() const { return end_ - begin_; }
   void take(std::size_t bytes, Taken how);  ///< removes the first `bytes` of `unread`
+  /// Frees the memory if it has grown and no byte is unread. Taken bytes stay valid.
+  void shrink();
 
  private:
   bool has_room() const;
