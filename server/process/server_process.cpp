@@ -10,6 +10,7 @@
 #include "proa/transport/net_transport.hpp"
 #include "server/admin/call_kinds.hpp"
 #include "server/admin/membership_note.hpp"
+#include "server/process/snapshot_thresholds.hpp"
 #include "server/process/startup_replica.hpp"
 #include "server/process/version.hpp"
 
@@ -24,6 +25,7 @@ constexpr std::size_t kRefusedMax = 32;
 constexpr std::size_t kAcceptsPerTurnMax = 256;  ///< of clients
 /// More than all of these: a long log needs one file for each segment.
 constexpr rlim_t kFilesWanted = 65'536;
+constexpr Duration kSizeCheckPause = std::chrono::seconds{2};
 
 /// How many clients fit into the limit on open files, which is raised towards kFilesWanted.
 std::size_t clients_max() {
@@ -70,6 +72,7 @@ ServerProcess::~ServerProcess() {
   if (runtime_ != nullptr) {
     on_loop(*runtime_, [this] {
       runtime_->cancel_timer(stop_timer_);
+      runtime_->cancel_timer(size_timer_);
       if (bootstrap_ != nullptr) bootstrap_->stop();
       bootstrap_.reset();
       if (promotion_ != nullptr) promotion_->stop();
@@ -183,8 +186,7 @@ Result<Config> ServerProcess::raft_config() const {
   config.heartbeat_timeout = settings_.heartbeat;
   config.election_timeout = settings_.election;
   config.leader_lease_timeout = settings_.heartbeat;
-  config.snapshot_threshold = settings_.snapshot_entries;
-  config.snapshot_threshold_bytes = settings_.snapshot_bytes;
+  set_snapshot_thresholds(config, settings_, {});
   config.trailing_logs = settings_.trailing;
   config.shutdown_on_remove = false;  // a removed server takes part when it is added again
   config.logger = logger_;
@@ -220,6 +222,7 @@ Result<void> ServerProcess::bootstrap(ClusterBootstrap::Done done) {
 Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   PROA_TRY(const Config config, raft_config());
   const Storage& storage = data_->storage();
+  disk_bytes_ = storage.logs->disk_bytes();
   const auto on_failure = std::make_shared<Fn<void(Error)>>(std::move(failed));
   store_ = std::make_shared<kv::Store>([runtime = runtime_, on_failure](Error why) {
     runtime->loop().post([on_failure, why = std::move(why)] { (*on_failure)(why); });
@@ -240,6 +243,7 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
     backups_->serve(*calls_);
     if (bootstrap_ == nullptr) started = calls_->start();
     bootstrap_.reset();
+    follow_data_size();
   });
   PROA_TRY(std::move(started));
   follow_configuration();
@@ -254,6 +258,16 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   if (http_ == nullptr) return {};
   http_->run(*raft_, config.local_id, calls_to_members());
   return {};
+}
+
+void ServerProcess::follow_data_size() {
+  const ReloadableConfig before = raft_->reloadable_config();
+  ReloadableConfig config = before;
+  set_snapshot_thresholds(config, settings_, {.data = store_->bytes(), .disk = disk_bytes_});
+  // It fails if Raft stops or is busy. The next check tries again.
+  if (config != before) (void)raft_->reload(config);
+  size_timer_ =
+      runtime_->start_timer(runtime_->now() + kSizeCheckPause, [this] { follow_data_size(); });
 }
 
 void ServerProcess::follow_configuration() {

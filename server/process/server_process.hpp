@@ -58,6 +58,7 @@ class ServerProcess {
   void stop_raft();
   void follow_configuration();
   void on_configuration();
+  void follow_data_size();
   void correct_membership(const Configuration& members);
   Result<Config> raft_config() const;
   CallOptions call_options() const;
@@ -83,12 +84,14 @@ class ServerProcess {
   std::shared_ptr<StreamLayer> http_port_ = {};  ///< nullptr without --http
   std::unique_ptr<HttpService> http_ = {};       ///< nullptr without --http
   std::size_t clients_max_ = 0;
+  std::uint64_t disk_bytes_ = 0;
   Subscription events_ = {};
   std::vector<ListedServer> unchecked_list_ = {};  ///< --cluster, until the members are known
   bool was_member_ = false;           ///< since then its absence means that it was removed
   std::string membership_note_ = {};  ///< logged last
   Fn<void()> stopped_ = {};           ///< of stop(); used on the loop
   TimerId stop_timer_ = {};
+  TimerId size_timer_ = {};
 };
 
 }  // namespace proa::server

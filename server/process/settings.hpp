@@ -28,7 +28,7 @@ struct Settings {
   std::string tls_name = {};              ///< TlsOptions::server_name
   Duration heartbeat = std::chrono::milliseconds{500};
   Duration election = std::chrono::milliseconds{500};
-  std::uint64_t snapshot_entries = 200'000;
+  std::optional<std::uint64_t> snapshot_entries = {};  ///< nothing: set_snapshot_thresholds
   std::uint64_t trailing = 10'240;
   Duration stop_limit = std::chrono::seconds{10};
   LogLevel log_level = LogLevel::info;
@@ -36,7 +36,7 @@ struct Settings {
   TestDisk disk = TestDisk::real;
   Duration client_idle = {};         ///< 0: clients may be idle for ever
   std::uint64_t memory_limit = 0;    ///< bytes; 0: none
-  std::uint64_t snapshot_bytes = 0;  ///< Config::snapshot_threshold_bytes
+  std::uint64_t snapshot_bytes = 0;  ///< 0: set_snapshot_thresholds
 
   std::optional<TlsOptions> tls_options() const;  ///< nothing: no encryption
   const ListedServer* self() const;               ///< nullptr: `cluster` does not list this server

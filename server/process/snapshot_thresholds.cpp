@@ -1,0 +1,30 @@
+#include "server/process/snapshot_thresholds.hpp"
+
+#include <algorithm>
+
+namespace proa::server {
+namespace {
+
+constexpr std::uint64_t kEntriesMin = 200'000;
+/// The shortest entries then take about a quarter of the size of the data.
+constexpr std::uint64_t kDataBytesPerEntry = 512;
+constexpr std::uint64_t kLogBytesMin = std::uint64_t{1} << 30;
+constexpr std::uint64_t kLogBytesPerDataByte = 4;
+constexpr std::uint64_t kLogsPerDisk = 16;
+
+std::uint64_t log_bytes_for(StoredSizes sizes) {
+  const std::uint64_t wanted = std::max(kLogBytesMin, kLogBytesPerDataByte * sizes.data);
+  return sizes.disk == 0 ? wanted : std::min(wanted, sizes.disk / kLogsPerDisk);
+}
+
+}  // namespace
+
+void set_snapshot_thresholds(ReloadableConfig& config, const Settings& settings,
+                             StoredSizes sizes) {
+  config.snapshot_threshold =
+      settings.snapshot_entries.value_or(std::max(kEntriesMin, sizes.data / kDataBytesPerEntry));
+  config.snapshot_threshold_bytes =
+      settings.snapshot_bytes > 0 ? settings.snapshot_bytes : log_bytes_for(sizes);
+}
+
+}  // namespace proa::server

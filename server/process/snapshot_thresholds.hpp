@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdint>
+
+#include "proa/model/config.hpp"
+#include "server/process/settings.hpp"
+
+namespace proa::server {
+
+struct StoredSizes {
+  std::uint64_t data = 0;  ///< bytes of keys and values
+  std::uint64_t disk = 0;  ///< its capacity; 0: unknown
+};
+
+/// Sets the two thresholds of `config`. Those that the settings leave open follow the size of the
+/// data: a few writes must not rewrite much data, and little data must not keep a long log.
+void set_snapshot_thresholds(ReloadableConfig& config, const Settings& settings, StoredSizes sizes);
+
+}  // namespace proa::server

@@ -1,0 +1,37 @@
+#include "server/process/snapshot_thresholds.hpp"
+
+#include <gtest/gtest.h>
+
+#include <utility>
+
+namespace proa::server {
+namespace {
+
+constexpr std::uint64_t kGiB = std::uint64_t{1} << 30;
+using EntriesAndBytes = std::pair<std::uint64_t, std::uint64_t>;
+
+EntriesAndBytes thresholds(StoredSizes sizes, const Settings& settings = {}) {
+  ReloadableConfig config;
+  set_snapshot_thresholds(config, settings, sizes);
+  return {config.snapshot_threshold, config.snapshot_threshold_bytes};
+}
+
+TEST(SnapshotThresholds, GrowWithTheData) {
+  EXPECT_EQ(thresholds({.data = 100, .disk = 4000 * kGiB}), EntriesAndBytes(200'000, kGiB));
+  EXPECT_EQ(thresholds({.data = 2 * kGiB, .disk = 4000 * kGiB}),
+            EntriesAndBytes(4'194'304, 8 * kGiB));
+  EXPECT_EQ(thresholds({.data = 2 * kGiB}), EntriesAndBytes(4'194'304, 8 * kGiB));
+}
+
+TEST(SnapshotThresholds, KeepTheLogWithinASixteenthOfTheDisk) {
+  EXPECT_EQ(thresholds({.data = 2 * kGiB, .disk = 8 * kGiB}).second, kGiB / 2);
+}
+
+TEST(SnapshotThresholds, AreThoseOfTheSettings) {
+  const Settings settings{.snapshot_entries = 0, .snapshot_bytes = 100 * kGiB};
+  EXPECT_EQ(thresholds({.data = 2 * kGiB, .disk = 8 * kGiB}, settings),
+            EntriesAndBytes(0, 100 * kGiB));
+}
+
+}  // namespace
+}  // namespace proa::server
