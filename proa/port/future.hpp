@@ -19,8 +19,10 @@ class Promise;
 namespace future_detail {
 
 /// The state that Future and Promise share. Each of the two changes it once; the second one
-/// delivers the result.
-enum class Stage : std::uint8_t {
+/// delivers the result. It has the size of a futex: threads that wait for smaller atomics share a
+/// futex and wake each other.
+// NOLINTNEXTLINE(performance-enum-size)
+enum class Stage : std::int32_t {
   open,      ///< no result and no caller yet
   awaited,   ///< Future::get blocks until the stage is `complete`
   listened,  ///< `callback` and `where` are set
