@@ -11,7 +11,7 @@ struct LimitOf {
   const InboxLimits& limits;
 
   std::size_t operator()(const ChangeCall&) const { return limits.change_calls; }
-  std::size_t operator()(const VerifyCall&) const { return limits.verify_calls; }
+  std::size_t operator()(const VerifyCall&) const { return limits.waiting_calls; }
   std::size_t operator()(const TransferCall&) const { return limits.transfer_calls; }
   std::size_t operator()(const ReadIndexCall&) const { return limits.waiting_calls; }
   std::size_t operator()(const ReadCall&) const { return limits.waiting_calls; }

@@ -16,7 +16,6 @@ struct InboxLimits {
   std::size_t proposals = 65536;  ///< more are refused with Errc::busy, as for each kind
   std::size_t proposal_bytes = std::size_t{256} << 20;
   std::size_t waiting_calls = 65536;  ///< of each kind of read and wait
-  std::size_t verify_calls = 64;      ///< as verifyCh of hashicorp/raft
   std::size_t change_calls = 64;
   std::size_t transfer_calls = 1;  ///< as leadershipTransferCh of hashicorp/raft
   std::size_t snapshot_calls = 64;

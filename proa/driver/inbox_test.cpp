@@ -103,7 +103,7 @@ TEST(InboxOfANode, TakesAllProposalsIfTheyFit) {
 }
 
 TEST(InboxOfANode, HasALimitForEachKindOfCall) {
-  Inbox inbox{{.verify_calls = 1}};
+  Inbox inbox{{.waiting_calls = 1}};
   Call first = verify();
   Call second = verify();
   EXPECT_EQ(inbox.push(std::move(first)), Pushed::wake_loop);

@@ -88,7 +88,7 @@ class Raft {
   /// index. Errors: as apply.
   Future<LogIndex> barrier();
 
-  /// Completes if a majority confirms that this server leads. Errors: not_leader.
+  /// Completes if a majority confirms that this server leads. Errors: not_leader, busy, shutdown.
   Future<void> verify_leader();
   /// Runs `query` on the fsm lane, never during Fsm::apply, on a state as fresh as `level` demands
   /// (thesis §6.4). If the query returns a Result<T>, the future gives T. After a timeout of

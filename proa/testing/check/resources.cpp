@@ -48,8 +48,8 @@ std::size_t reachable(std::size_t limit) { return std::min(limit, std::size_t{1}
 /// The limit for calls of all kinds together.
 std::size_t calls_max(const Config& config) {
   const driver::InboxLimits limits{.waiting_calls = reachable(config.inbox_requests_max)};
-  return 4 * limits.waiting_calls + limits.verify_calls + 2 * limits.change_calls +
-         limits.transfer_calls + limits.snapshot_calls + limits.restore_calls;
+  return 5 * limits.waiting_calls + 2 * limits.change_calls + limits.transfer_calls +
+         limits.snapshot_calls + limits.restore_calls;
 }
 
 /// One more round may be accepted while the inbox is just below its limit.

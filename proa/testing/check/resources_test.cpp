@@ -26,7 +26,7 @@ TEST_F(ResourcesOfAServer, MayReachEachLimit) {
   EXPECT_EQ(beyond({}), "");
   EXPECT_EQ(beyond({.inbox_proposals = 10,
                     .inbox_bytes = 1000,
-                    .inbox_calls = 40 + 64 + 2 * 64 + 1 + 64 + 1,
+                    .inbox_calls = 50 + 2 * 64 + 1 + 64 + 1,
                     .open_waiters = 20 + driver::kChangesInLogMax,
                     .open_rounds = 1,
                     .open_calls = driver::kOpenCallsMax + 1,
@@ -53,7 +53,7 @@ TEST_F(ResourcesOfAServer, IncludeTheForwardedCommandsOfTwoBatches) {
 TEST_F(ResourcesOfAServer, ExceedALimitWithOneMore) {
   EXPECT_EQ(beyond({.inbox_proposals = 11}), "11 proposals in the inbox, at most 10");
   EXPECT_EQ(beyond({.inbox_bytes = 1001}), "1001 bytes of proposals in the inbox, at most 1000");
-  EXPECT_EQ(beyond({.inbox_calls = 299}), "299 calls in the inbox, at most 298");
+  EXPECT_EQ(beyond({.inbox_calls = 245}), "245 calls in the inbox, at most 244");
   EXPECT_EQ(beyond({.open_waiters = 85}),
             "85 entries that are taken up and not answered, at most 84");
   EXPECT_EQ(beyond({.open_rounds = 2}), "2 rounds that are not committed, at most 1");
