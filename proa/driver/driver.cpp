@@ -268,6 +268,7 @@ void Driver::carry_out(core::Effects& effects) {
   parts_.transport->flush();
 
   if (effects.apply) applier_.add(*effects.apply);
+  queries_.start_next(applier_.applied());  // before commands that they need not see
   if (core_.leads()) apply_next();
   writer_.start_next();
   if (effects.install) installer_.start(*effects.install, requests_.snapshot_of(*effects.install));

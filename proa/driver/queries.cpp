@@ -1,5 +1,6 @@
 #include "proa/driver/queries.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace proa::driver {
@@ -12,17 +13,24 @@ void Queries::start_next(LogIndex applied) {
   busy_ = true;
   fsm_lane_.post_short(lane_task(
       runtime_,
-      [batch = running_, runtime = runtime_] {
+      [batch = running_, runtime = runtime_, posted = runtime_->now()] {
         const Instant begun = runtime->now();
-        for (const std::shared_ptr<Query>& query : batch)
-          query->run();
-        return runtime->now() - begun;
+        const Duration limit = std::max(kBatchTime, begun - posted);
+        Ran ran;
+        while (ran.queries < batch.size() && ran.took < limit) {
+          batch[ran.queries++]->run();
+          ran.took = runtime->now() - begun;
+        }
+        return ran;
       },
-      lifetime_.guard([this](Duration took) { finished(took); })));
+      lifetime_.guard([this](Ran ran) { finished(ran); })));
 }
 
-void Queries::finished(Duration took) {
-  work_time_ += took;
+/// The queries that have not run are the first of the next batch.
+void Queries::finished(Ran ran) {
+  work_time_ += ran.took;
+  for (; running_.size() > ran.queries; running_.pop_back())
+    waiting_.emplace_hint(waiting_.begin(), LogIndex{}, std::move(running_.back()));
   busy_ = false;
   turn_.at_turn_end([done = take_running()] {
     for (const std::shared_ptr<Query>& query : done)

@@ -15,6 +15,9 @@ namespace proa::driver {
 class Queries {
  public:
   static constexpr std::size_t kBatchMax = 1024;
+  /// A batch ends after this time, so that commands go on. If it has waited longer for the lane, it
+  /// may run as long as that: slow commands and slow queries get equal shares.
+  static constexpr Duration kBatchTime = std::chrono::milliseconds{10};
   using All = std::vector<std::shared_ptr<Query>>;
 
   /// `fsm_lane` and `turn` must outlive this.
@@ -38,8 +41,12 @@ class Queries {
 
  private:
   using Waiting = std::multimap<LogIndex, std::shared_ptr<Query>>;
+  struct Ran {
+    std::size_t queries = 0;
+    Duration took = {};
+  };
   All take_from(Waiting::iterator first);
-  void finished(Duration took);
+  void finished(Ran ran);
 
   std::shared_ptr<Runtime> runtime_;
   LaneExecutor& fsm_lane_;

@@ -1,0 +1,48 @@
+#include "proa/driver/queries.hpp"
+
+#include "proa/driver/parts_fixture_test.hpp"
+
+namespace proa::driver {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct SlowQueries : PartsOfADriver {
+  /// Adds queries of 4 ms, which note their number.
+  void add(int count) {
+    for (int number = 0; number < count; ++number) {
+      auto query = [this, number] {
+        journal.add(std::to_string(number));
+        scheduler.at(scheduler.now() + 4ms, 0, [] {});
+        scheduler.run_next();
+        return 0;
+      };
+      queries.add({1}, std::make_shared<QueryOf<decltype(query)>>(query, caller<int>("read")));
+    }
+  }
+  std::string run_batch() {
+    queries.start_next({1});
+    while (scheduler.run_next()) {
+    }
+    turn.end();
+    return journal.take();
+  }
+};
+
+TEST_F(SlowQueries, LeaveTheLaneToCommandsAfterAWhile) {
+  add(5);
+  EXPECT_EQ(run_batch(), "0 1 2");
+  EXPECT_EQ(answered(), "read:ok read:ok read:ok");
+  EXPECT_EQ(run_batch(), "3 4");
+  EXPECT_EQ(queries.open(), 0U);
+}
+
+TEST_F(SlowQueries, RunAsLongAsTheyHaveWaitedForTheLane) {
+  add(6);
+  runtime->block_lane_until(Lane::fsm, scheduler.now() + 18ms);
+  EXPECT_EQ(run_batch(), "0 1 2 3 4");
+  EXPECT_EQ(run_batch(), "5");
+}
+
+}  // namespace
+}  // namespace proa::driver
