@@ -20,7 +20,8 @@ bool has_answered(const Leader& leader, const Progress& peer) {
 void Consensus::on(Instant now, const ReadRequested& requested) {
   Leader* leader = leading();
   if (leader == nullptr) return fail_proposal(requested.id, 1, not_leader());
-  if (!requested.verify_only) leader->reads_until = now + kReadsExpected;
+  const bool reads_here = !requested.verify_only && !requested.for_follower;
+  if (reads_here) leader->reads_until = now + kReadsExpected;
   if (requested.unconfirmed && leader->first_index <= commit_index_) {
     effects_.complete.push_back({.first = requested.id, .index = commit_index_});
     return;

@@ -91,6 +91,37 @@ struct DriverCallsWithoutCache : DriverCalls {
   DriverCallsWithoutCache() : DriverCalls(Setting{.tail_cache_bytes_max = 0}) {}
 };
 
+TEST_F(DriverCallsWithLanes, TellsAFollowerItsReadIndexWhileTheStateMachineIsBusy) {
+  become_leader();
+  runtime->block_lane_until(Lane::fsm, scheduler.now() + 200ms);
+  propose();
+  settle();
+  accept_everything_of("b");
+  std::optional<LogIndex> told;
+  runtime->loop().post([&] {
+    driver->read_index_for({"b"}, {2}, [&](Result<LogIndex> index) { told = index.value(); });
+  });
+  settle();
+  accept_everything_of("b");
+  EXPECT_EQ(told, LogIndex{3});
+  EXPECT_EQ(answered(), "");
+}
+
+TEST_F(DriverCallsWithLanes, RunsAQueryBeforeCommandsThatItNeedNotSee) {
+  become_leader();
+  runtime->block_lane_until(Lane::fsm, scheduler.now() + 50ms);
+  propose();
+  settle();
+  accept_everything_of("b");
+  read(ReadLevel::leader);
+  propose();
+  settle();
+  accept_everything_of("b");
+  journal.take();
+  run_until([this] { return answers.size() == 3; });
+  EXPECT_EQ(answered(), "ok3 ok ok4");
+}
+
 const Server d{.id = {"d"}, .address = {"d"}};
 
 TEST_F(DriverCalls, ConnectsToAServerThatIsAdded) {

@@ -97,7 +97,8 @@ void Driver::read_index_for(const ServerId& follower, LogIndex committed, OnInde
     done(fail(other_data_error("it has committed index " + to_string(committed) + " of " +
                                to_string(*index))));
   };
-  callers_.take(ReadIndexCall{index_for(follower, committed, std::move(checked))});
+  writer_.reads().on_read(parts_.runtime->now());
+  callers_.read_index_for_follower(index_for(follower, committed, std::move(checked)));
 }
 
 void Driver::change_for(const ServerId& follower, core::ChangeRequested change, OnIndex done) {

@@ -12,9 +12,9 @@ namespace proa::driver {
 namespace {
 
 /// A change or a transfer may have happened when the server stops. A read has not.
-template <class T>
-void fail_after_stop(Promise<T>& promise) {
-  promise.complete(fail(shutdown_error(Outcome::unknown)));
+template <class Caller>
+void fail_after_stop(Caller& caller) {
+  caller.complete(fail(shutdown_error(Outcome::unknown)));
 }
 void fail_after_stop(std::shared_ptr<Query>& query) {
   query->refuse(shutdown_error(Outcome::not_executed));
@@ -66,6 +66,12 @@ void PendingCallers::take(ReadIndexCall call) {
   }
   const core::ProposalId id = open_call(std::move(call.promise));
   turn_.step(core::ReadRequested{.id = id});
+}
+
+void PendingCallers::read_index_for_follower(Promise<LogIndex> promise) {
+  if (has_too_many_calls()) return refuse_as_busy(std::move(promise), "reads");
+  const core::ProposalId id = open_call(FollowerRead{std::move(promise)});
+  turn_.step(core::ReadRequested{.id = id, .for_follower = true});
 }
 
 void PendingCallers::take(ReadCall call) {
@@ -125,6 +131,12 @@ void PendingCallers::answer(Promise<LogIndex>& promise, const core::Completion& 
     return turn_.complete_at_turn_end<LogIndex>(std::move(promise), fail(*completion.error));
   }
   await_applied(completion.index, std::move(promise));
+}
+
+void PendingCallers::answer(FollowerRead& read, const core::Completion& completion) {
+  Result<LogIndex> index = completion.index;
+  if (completion.error) index = fail(*completion.error);
+  turn_.complete_at_turn_end(std::move(read.promise), std::move(index));
 }
 
 void PendingCallers::answer(std::shared_ptr<Query>& query, const core::Completion& completion) {

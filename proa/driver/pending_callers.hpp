@@ -36,6 +36,8 @@ class PendingCallers {
   void take(ChangeCall call);
   void take(VerifyCall call);
   void take(ReadIndexCall call);
+  /// As take(ReadIndexCall), without a wait for this state machine: the follower has its own.
+  void read_index_for_follower(Promise<LogIndex> promise);
   void take(ReadCall call);
   void take(TransferCall call);
   void take(BootstrapCall call);
@@ -68,7 +70,12 @@ class PendingCallers {
   void fail_calls();
 
  private:
-  using CallWaiter = std::variant<Promise<LogIndex>, Promise<void>, std::shared_ptr<Query>>;
+  struct FollowerRead {
+    Promise<LogIndex> promise;
+    void complete(Result<LogIndex> index) { promise.complete(std::move(index)); }
+  };
+  using CallWaiter =
+      std::variant<Promise<LogIndex>, Promise<void>, std::shared_ptr<Query>, FollowerRead>;
 
   struct AppliedWait {
     Promise<LogIndex> promise;
@@ -82,6 +89,7 @@ class PendingCallers {
   bool has_too_many_calls() const { return open_calls() >= kOpenCallsMax; }
   bool has_too_many_applied_waits() const { return applied_waits_.size() >= kOpenCallsMax; }
   bool has_too_many_changes_in_log() const;
+  void answer(FollowerRead& read, const core::Completion& completion);
   void answer(Promise<void>& promise, const core::Completion& completion);
   void answer(Promise<LogIndex>& promise, const core::Completion& completion);
   void answer(std::shared_ptr<Query>& query, const core::Completion& completion);
