@@ -45,7 +45,8 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
     splitting_.on_committed({.began = round.began, .commands = round.commands}, now);
     uncommitted_.pop_front();
   }
-  if (committed <= 1 || !uncommitted_.empty()) return;
+  const bool two_take_turns = committed == 1 && waiting == 1;
+  if ((committed <= 1 && !two_take_turns) || !uncommitted_.empty()) return;
   begin_pause(now, std::min(committed + waiting, proposals_max()));
 }
 

@@ -10,10 +10,10 @@
 namespace proa::driver {
 
 /// Decides when a leader takes waiting proposals from the inbox. One round is uncommitted, or two
-/// with RoundSplitting; proposals that come meanwhile form the next round. After a round of several
-/// commands, the next one waits a short time for as many new proposals, because their callers often
-/// send again at once. Without that pause, callers on other threads would fall into two alternating
-/// half-size rounds. Threads: the loop.
+/// with RoundSplitting; proposals that come meanwhile form the next round. With several callers,
+/// the next round waits a short time for as many new proposals as the last had, because callers
+/// often send again at once. Without that pause, callers on other threads would fall into two
+/// alternating half-size rounds. Threads: the loop.
 class ProposalBatcher {
  public:
   static constexpr std::size_t kNoRound = SIZE_MAX;

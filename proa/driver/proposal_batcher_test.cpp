@@ -56,6 +56,13 @@ TEST_F(RoundsOfALeader, DoNotWaitAfterASingleCommand) {
   EXPECT_EQ(batcher.proposals_min(now), 1U);
 }
 
+// Two callers would take turns for good.
+TEST_F(RoundsOfALeader, WaitAfterASingleCommandIfAnotherOneWaits) {
+  batcher.on_round(now, 1, {1});
+  batcher.on_committed(now + 2ms, {1}, 1);
+  EXPECT_EQ(batcher.proposals_min(now + 2ms), 2U);
+}
+
 TEST_F(RoundsOfALeader, StopPausingForAWhileAfterRepeatedMisses) {
   round(8);
   for (unsigned i = 0; i < ProposalBatcher::kMissesMax; ++i) {
