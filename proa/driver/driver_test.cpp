@@ -376,6 +376,21 @@ TEST_F(DriverOfAServer, SendsAtMostTwoBurstsToAPeerThatDoesNotKeepUp) {
   EXPECT_EQ(word_for(transport->peers["c"]->append.back().request), "append5..6");
 }
 
+TEST_F(DriverWithoutCache, SendsMoreBurstsToAPeerThatCatchesUpFromTheLog) {
+  become_leader();
+  accept_append("c");
+  settle();
+  for (int round = 0; round < 7; ++round) {
+    propose(1, std::string(Config{}.append_bytes_max, 'x'));
+    settle();
+    accept_append("b");
+    settle();
+  }
+  accept_append("c");
+  settle();
+  EXPECT_EQ(transport->peers["c"]->append.size(), PeerLink::kBurstsFromLogMax);
+}
+
 TEST_F(DriverWithoutCache, ReadsEntriesFromTheLogThatTheCacheHasEvicted) {
   become_leader();
   propose();

@@ -108,7 +108,9 @@ void PeerLink::step_failure(const core::Sent& sent, bool is_other_cluster) {
 void PeerLink::append(const core::SendEntries& entries) {
   waits_for_room_.reset();  // both are of an earlier generation
   reads_.reset();
-  if (bursts_ >= kBurstsMax) return wait_for_room(entries.generation);
+  const bool reads_log = entries.entries.first < around_.log_cache.first_index();
+  if (bursts_ >= (reads_log ? kBurstsFromLogMax : kBurstsMax))
+    return wait_for_room(entries.generation);
   if (std::optional<EntryView> view = around_.log_cache.view(entries.entries)) {
     return send_burst(entries, std::move(*view));
   }

@@ -35,6 +35,9 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   /// A burst is a run of AppendEntries requests sent in one go. At most this many wait for their
   /// replies; later entries wait, and are then sent together.
   static constexpr std::size_t kBurstsMax = 2;
+  /// A read of the log fills one request. With fewer of them under way than fit into the window, a
+  /// peer would never catch up with those that get whole rounds.
+  static constexpr std::size_t kBurstsFromLogMax = 4;
   /// Up to this many open requests, one without entries is no burst. A distant peer has several of
   /// them open at any time, and entries must not wait for those.
   static constexpr std::size_t kEmptyAppendsMax = 8;
