@@ -14,6 +14,8 @@ namespace {
 constexpr std::size_t kUnsentBytesMax = std::size_t{1} << 20;  // answers the caller has not read
 /// The inbox of a leader has room for as many.
 constexpr std::size_t kCallsOfProcessMax = 65536;
+/// More than a follower keeps open by default, with the framing of each call.
+constexpr std::size_t kCallBytesOfProcessMax = std::size_t{272} << 20;
 /// A server that closed without a hello is tried again after so long at the latest.
 constexpr Duration kRedialPauseMax = std::chrono::seconds{1};
 }  // namespace
@@ -175,6 +177,7 @@ class CallServer::Port final : public CallPort {
   /// All callers of this process share a connection.
   std::unique_ptr<CallPeer> dial(const ServerAddress& to, CallOptions options) const {
     options.open_calls_max = std::max(options.open_calls_max, kCallsOfProcessMax);
+    options.open_bytes_max = std::max(options.open_bytes_max, kCallBytesOfProcessMax);
     options.silent_last = std::min(options.silent_last, kRedialPauseMax);
     return std::make_unique<CallClient>(server_->runtime, streams_, to, std::move(options));
   }
