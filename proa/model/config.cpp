@@ -49,7 +49,7 @@ Result<void> check_added_fields(const Config& config) {
            SizeBound{.field = "apply_entries_max",
                      .value = config.apply_entries_max,
                      .least = 1,
-                     .most = 1024},
+                     .most = 65536},
        }) {
     PROA_TRY(check(bound));
   }

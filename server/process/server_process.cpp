@@ -189,6 +189,8 @@ Result<Config> ServerProcess::raft_config() const {
   set_snapshot_thresholds(config, settings_, {});
   config.trailing_logs = settings_.trailing;
   config.shutdown_on_remove = false;  // a removed server takes part when it is added again
+  // The state machine gets one call in a turn, and a busy turn takes thousands of commands.
+  config.apply_entries_max = 16384;
   config.logger = logger_;
   forward_writes(config);
   if (http_ != nullptr) config.metrics = http_->metrics();
