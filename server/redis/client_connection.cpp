@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t kReceiveChunkBytes = std::size_t{16} << 10;
 /// Of a batch with several reads. A follower sends it to the leader in one call.
 constexpr std::size_t kReadBatchBytesMax = std::size_t{1} << 20;
+constexpr std::size_t kLargeRepliesMin = std::size_t{32} << 10;     ///< bytes for one client
+constexpr std::size_t kLargeRepliesPerTurn = std::size_t{8} << 20;  ///< bytes for all
 
 /// A web page can make a browser send an HTTP request here, whose body would be read as commands.
 /// Such a request begins with POST or soon has the line `Host:`.
@@ -373,6 +375,10 @@ void ClientConnection::flush() {
     if (client_is_gone_) replies_.drop_known();
     replies_.move_to(outbox_, session_.server->options.unsent_bytes_max);
     if (stream_.awaits_room()) break;
+    if (!may_send()) {
+      flush_later();
+      break;
+    }
     write_replies();
     if (!outbox_.empty()) stream_.await_room<&ClientConnection::flush>(weak_from_this());
   } while (outbox_.empty() && replies_.is_next_known());
@@ -384,6 +390,21 @@ void ClientConnection::flush() {
     return;
   }
   wait_is_over() ? handle_requests() : submit_batches();
+}
+
+/// Thousands of clients may get large replies in one turn, and the heartbeats must leave in time.
+/// So the replies beyond a limit wait for the next turn. Small ones never do.
+bool ClientConnection::may_send() {
+  if (outbox_.bytes() < kLargeRepliesMin) return true;
+  ServerContext& server = *session_.server;
+  if (server.sent_in_turn >= kLargeRepliesPerTurn) return false;
+  if (server.sent_in_turn == 0) {
+    server.runtime->at_turn_end([weak = std::weak_ptr{session_.server}] {
+      if (const auto context = weak.lock()) context->sent_in_turn = 0;
+    });
+  }
+  server.sent_in_turn += outbox_.bytes();
+  return true;
 }
 
 /// Many clients send a whole pipeline before they read. Both sides would then wait for ever. The

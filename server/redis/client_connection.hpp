@@ -105,6 +105,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void on_reply(std::uint64_t number, Route route, Result<kv::Reply> reply);
   void flush_later();
   void flush();
+  bool may_send();
   void write_replies();
   void count_memory();
 

@@ -51,6 +51,7 @@ struct ServerContext {
   SavedSnapshots saves = {};
 
   std::uint64_t client_bytes = 0;  ///< sum of ClientConnection::memory()
+  std::size_t sent_in_turn = 0;    ///< see ClientConnection::may_send
 
   void log(LogLevel level, const std::string& text) const {
     if (options.logger->enabled(level)) options.logger->log(level, text);
