@@ -11,6 +11,7 @@
 #include "proa/transport/leader_peer.hpp"
 #include "server/replica/expirer.hpp"
 #include "server/replica/forwarded_messages.hpp"
+#include "server/replica/large_answers.hpp"
 #include "server/replica/read_index_batcher.hpp"
 #include "server/replica/replica.hpp"
 #include "server/replica/store_answers.hpp"
@@ -97,6 +98,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::shared_ptr<StoreReads> store_reads_ = {};
   std::shared_ptr<const std::size_t> forwarded_bytes_ = {};
   std::shared_ptr<Expirer> expirer_ = {};
+  LargeAnswers large_answers_ = {};
   std::uint64_t expiries_ = 0;  ///< that reads needed
   std::uint64_t forwarded_writes_ = 0;
   std::uint64_t forwarded_reads_ = 0;

@@ -21,6 +21,13 @@ Error other_data_error(const std::string& sign) {
   return refusal(Errc::corrupt, cause + sign + "; replace this server");
 }
 
+std::size_t encoded_bytes(const std::vector<kv::Reply>& replies) {
+  std::size_t bytes = 0;
+  for (const kv::Reply& reply : replies)
+    bytes += kv::encoded_bytes(reply);
+  return bytes;
+}
+
 }  // namespace
 
 void RaftReplica::read(std::vector<Read> batch) {
@@ -190,8 +197,14 @@ void RaftReplica::answer_forwarded(LogIndex index, ForwardedRead read, CallRespo
   auto answer_them = [answer, now, queries = std::move(read.queries)](kv::Store::Reader reader) {
     answer->replies = answer_all(reader, queries, now);
   };
-  auto done = [answer, respond = std::move(respond)](const Result<void>& ran) mutable {
-    ran ? respond(encode(*answer)) : respond(fail(ran.error()));
+  auto done = [weak = weak_from_this(), answer,
+               respond = std::move(respond)](const Result<void>& ran) mutable {
+    if (!ran) return respond(fail(ran.error()));
+    const auto self = weak.lock();
+    if (self == nullptr) return respond(fail(stopped_error()));
+    const std::size_t bytes = answer->replies ? encoded_bytes(*answer->replies) : 0;
+    if (!self->large_answers_.may_send(self->parts_.runtime->now(), bytes)) answer->replies.reset();
+    respond(encode(*answer));
   };
   store_reads_->add(
       {.work_max = work_max, .read = std::move(answer_them), .done = std::move(done)});
