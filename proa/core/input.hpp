@@ -101,7 +101,7 @@ struct ReadRequested {
   ProposalId id = {};
   bool verify_only = false;
   bool unconfirmed = false;
-  bool for_follower = false;  ///< which waits for its own state machine, not for this server's
+  bool for_follower = false;  ///< the follower waits for its own state machine
 };
 
 /// A user founds a cluster on this running server, as bootstrap_cluster does before the start.

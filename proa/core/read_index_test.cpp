@@ -61,6 +61,18 @@ TEST(ReadIndex, KeepsTheCommitIndexWithinTheLeadersDiskForAWhile) {
   }
 }
 
+// The new term may come before that disk has the entry. Its caller would then get leadership_lost.
+TEST(ReadIndex, DoesNotKeepTheCommitIndexBackDuringATransfer) {
+  Consensus server = leader();
+  server.step(late(), ReadRequested{.id = {7}});
+  server.step(late(), Proposed{.first = {8}});
+  const Effects effects = server.take_effects();
+  server.step(late(), acknowledged(b, carry_out(server, effects.entries_now.at(0), late())));
+  server.step(late(), acknowledged(c, carry_out(server, effects.entries_now.at(1), late())));
+  server.step(late(), TransferRequested{.id = {9}});
+  EXPECT_EQ(server.view().commit_index, LogIndex{3});
+}
+
 // The leader's state machine has the new state before the core knows that. A follower with the old
 // index would show the old state afterwards.
 TEST(ReadIndex, WaitsWhileTheStateMachineRestoresABackup) {
