@@ -32,7 +32,8 @@ class Proposer {
  public:
   /// A round ends with the proposal that reaches this size. The log cache drops whole rounds, so it
   /// must have room for several, or the leader reads what it has just written for its followers.
-  static constexpr std::size_t kRoundBytes = std::size_t{4} << 20;
+  /// A round should also fit into NetOptions::window_bytes, or it takes two round trips.
+  static constexpr std::size_t kRoundBytes = std::size_t{3} << 20;
 
   /// All of these must outlive the proposer.
   struct Surroundings {
