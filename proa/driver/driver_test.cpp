@@ -404,6 +404,19 @@ TEST_F(DriverWithoutCache, ReadsEntriesFromTheLogThatTheCacheHasEvicted) {
   EXPECT_EQ(journal.take(), "read1..3 append1..3>c flush");
 }
 
+TEST_F(DriverWithoutCache, ReadsEntriesOnceThatWaitForTheWindow) {
+  become_leader();
+  transport->peers["c"]->window = 0;
+  answer("c", Channel::append,
+         AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
+  settle();
+  EXPECT_EQ(journal.take(), "read1..2");
+  transport->peers["c"]->window = 1;
+  runtime->loop().post([this] { transport->peers["c"]->writable(); });
+  settle();
+  EXPECT_EQ(journal.take(), "append1..2>c flush");
+}
+
 TEST_F(DriverWithoutCache, EncodesTheEntriesOfALogThatKeepsOnlyTheirFields) {
   become_leader();
   logs->keeps_fields_only = true;

@@ -108,13 +108,21 @@ void PeerLink::step_failure(const core::Sent& sent, bool is_other_cluster) {
 void PeerLink::append(const core::SendEntries& entries) {
   waits_for_room_.reset();  // both are of an earlier generation
   reads_.reset();
+  EntryView unsent = std::exchange(unsent_, {});
   const bool reads_log = entries.entries.first < around_.log_cache.first_index();
   if (bursts_ >= (reads_log ? kBurstsFromLogMax : kBurstsMax))
     return wait_for_room(entries.generation);
   if (std::optional<EntryView> view = around_.log_cache.view(entries.entries)) {
     return send_burst(entries, std::move(*view));
   }
-  read(entries);
+  const bool is_read = !unsent.empty() && unsent.first_index() == entries.entries.first &&
+                       unsent.last_index() <= entries.entries.last;
+  is_read ? send_read(entries, std::move(unsent)) : read(entries);
+}
+
+void PeerLink::send_read(const core::SendEntries& entries, EntryView view) {
+  send_burst(entries, view);
+  if (waits_for_room_) unsent_ = std::move(view);
 }
 
 /// Sends as many requests as the peer's window has room for.
@@ -177,7 +185,7 @@ void PeerLink::read(const core::SendEntries& entries) {
 void PeerLink::on_read(const core::SendEntries& entries, Result<EntryView> view) {
   if (peer_ == nullptr || reads_ != entries.generation) return;
   reads_.reset();
-  if (view) return send_burst(entries, wire::with_encoded_form(*std::move(view)));
+  if (view) return send_read(entries, wire::with_encoded_form(*std::move(view)));
   if (view.error().code != Errc::log_not_found) {
     return around_.turn.stop_after(std::move(view).error());
   }
@@ -242,6 +250,7 @@ void PeerLink::measure_snapshot(const core::Sent& sent) {
 void PeerLink::stop_replication() {
   waits_for_room_.reset();
   reads_.reset();
+  unsent_ = {};
   snapshot_sender_.reset();
 }
 

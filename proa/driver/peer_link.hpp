@@ -83,6 +83,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void step_failure(const core::Sent& sent, bool is_other_cluster = false);
   void on_burst_end();
   void send_burst(const core::SendEntries& entries, EntryView view);
+  void send_read(const core::SendEntries& entries, EntryView view);
   bool transmit_append(const core::SendEntries& entries, LogPosition previous_entry, EntryView part,
                        LogPosition last);
   void read(const core::SendEntries& entries);
@@ -104,6 +105,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::size_t bursts_ = 0;                          ///< without all their replies
   std::optional<core::Generation> waits_for_room_;  ///< an append of this generation
   std::optional<core::Generation> reads_;           ///< the reader lane reads for this generation
+  EntryView unsent_ = {};  ///< read from the log for the append that waits for room
   bool asked_for_room_ = false;
   bool refuses_ = false;  ///< the last request was refused, and the reason is in the log
 };
