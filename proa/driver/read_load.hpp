@@ -12,14 +12,14 @@ class ReadLoad {
  public:
   /// For longer writes, waking the thread of the lane costs a tenth or less.
   static constexpr Duration kQuickWriteMax = std::chrono::microseconds{500};
-  /// Heartbeats that follow each other within this time confirm reads.
-  static constexpr Duration kHeartbeatsOfReads = std::chrono::milliseconds{20};
   /// More reads are expected for so long after a read.
   static constexpr Duration kMemory = std::chrono::seconds{1};
 
   void on_read(Instant now) { reads_until_ = now + kMemory; }
-  void on_heartbeat(Instant now) {
-    if (now < std::exchange(next_heartbeat_, now + kHeartbeatsOfReads)) on_read(now);
+  /// Regular heartbeats come after a tenth of the timeout or later. Much earlier ones confirm
+  /// reads.
+  void on_heartbeat(Instant now, Duration heartbeat_timeout) {
+    if (now < std::exchange(next_heartbeat_, now + heartbeat_timeout / 20)) on_read(now);
   }
   void on_written(Duration took) { write_time_ = (write_time_ * 7 + took) / 8; }
 

@@ -33,10 +33,10 @@ TEST(ReadLoad, LeavesQuickWritesOnTheLoop) {
 
 TEST(ReadLoad, OfAFollowerShowsInHeartbeatsThatComeEarly) {
   ReadLoad load = after_writes_of(1ms);
-  load.on_heartbeat(kStart);
-  load.on_heartbeat(kStart + 100ms);
+  load.on_heartbeat(kStart, 1s);
+  load.on_heartbeat(kStart + 100ms, 1s);
   EXPECT_FALSE(load.write_delays_reads(kStart + 100ms));
-  load.on_heartbeat(kStart + 110ms);
+  load.on_heartbeat(kStart + 110ms, 1s);
   EXPECT_TRUE(load.write_delays_reads(kStart + 110ms));
 }
 
