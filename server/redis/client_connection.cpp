@@ -16,8 +16,6 @@ namespace {
 constexpr std::size_t kReceiveChunkBytes = std::size_t{16} << 10;
 /// Of a batch with several reads. A follower sends it to the leader in one call.
 constexpr std::size_t kReadBatchBytesMax = std::size_t{1} << 20;
-constexpr std::size_t kLargeRepliesMin = std::size_t{32} << 10;     ///< bytes for one client
-constexpr std::size_t kLargeRepliesPerTurn = std::size_t{8} << 20;  ///< bytes for all
 
 /// A web page can make a browser send an HTTP request here, whose body would be read as commands.
 /// Such a request begins with POST or soon has the line `Host:`.
@@ -120,7 +118,6 @@ bool ClientConnection::handle_next_request() {
       return false;
     }
     if (!request->has_value()) {
-      received_.shrink();  // thousands of clients may be idle
       input_ended_ ? finish() : await_bytes();
       return false;
     }
@@ -374,14 +371,12 @@ void ClientConnection::flush() {
   do {
     if (client_is_gone_) replies_.drop_known();
     replies_.move_to(outbox_, session_.server->options.unsent_bytes_max);
-    if (stream_.awaits_room()) break;
-    if (!may_send()) {
-      flush_later();
-      break;
-    }
+    if (stream_.awaits_room() || !may_send()) break;
     write_replies();
     if (!outbox_.empty()) stream_.await_room<&ClientConnection::flush>(weak_from_this());
   } while (outbox_.empty() && replies_.is_next_known());
+  // Thousands of clients may be idle. Open commands share the buffer; each would keep a new one.
+  if (replies_.empty() && !session_.transaction) received_.shrink();
   count_memory();
   if ((is_finishing_ || stores_requests()) && !input_ended_) await_bytes();
   if (is_finishing_ && replies_.empty() && outbox_.empty()) {
@@ -392,19 +387,18 @@ void ClientConnection::flush() {
   wait_is_over() ? handle_requests() : submit_batches();
 }
 
-/// Thousands of clients may get large replies in one turn, and the heartbeats must leave in time.
-/// So the replies beyond a limit wait for the next turn. Small ones never do.
+/// False: flush() runs again in a later turn.
 bool ClientConnection::may_send() {
-  if (outbox_.bytes() < kLargeRepliesMin) return true;
-  ServerContext& server = *session_.server;
-  if (server.sent_in_turn >= kLargeRepliesPerTurn) return false;
-  if (server.sent_in_turn == 0) {
-    server.runtime->at_turn_end([weak = std::weak_ptr{session_.server}] {
-      if (const auto context = weak.lock()) context->sent_in_turn = 0;
-    });
-  }
-  server.sent_in_turn += outbox_.bytes();
-  return true;
+  LargeReplies& large = *session_.server->large_replies;
+  if (large.may_send(outbox_.bytes())) return true;
+  if (std::exchange(awaits_turn_, true)) return false;
+  large.wait([weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->awaits_turn_ = false;
+    self->flush();
+  });
+  return false;
 }
 
 /// Many clients send a whole pipeline before they read. Both sides would then wait for ever. The

@@ -139,6 +139,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool input_ended_ = false;             ///< no more bytes arrive
   bool client_is_gone_ = false;          ///< replies cannot be sent and are dropped
   bool flush_is_scheduled_ = false;
+  bool awaits_turn_ = false;  ///< in LargeReplies
 
   bool awaits_delivery_ = false;     ///< see end_once_delivered()
   std::size_t discarded_bytes_ = 0;  ///< input since finish()

@@ -9,6 +9,7 @@
 
 #include "proa/base/logger.hpp"
 #include "proa/port/runtime.hpp"
+#include "server/redis/large_replies.hpp"
 #include "server/redis/redis_server_options.hpp"
 #include "server/redis/reply_writer.hpp"
 #include "server/replica/replica.hpp"
@@ -49,9 +50,9 @@ struct ServerContext {
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> clients = {};  ///< by Session::id
   ClientPause pause = {};
   SavedSnapshots saves = {};
+  std::shared_ptr<LargeReplies> large_replies = std::make_shared<LargeReplies>(runtime);
 
   std::uint64_t client_bytes = 0;  ///< sum of ClientConnection::memory()
-  std::size_t sent_in_turn = 0;    ///< see ClientConnection::may_send
 
   void log(LogLevel level, const std::string& text) const {
     if (options.logger->enabled(level)) options.logger->log(level, text);
