@@ -23,8 +23,10 @@ void set_snapshot_thresholds(ReloadableConfig& config, const Settings& settings,
                              StoredSizes sizes) {
   config.snapshot_threshold =
       settings.snapshot_entries.value_or(std::max(kEntriesMin, sizes.data / kDataBytesPerEntry));
-  config.snapshot_threshold_bytes =
-      settings.snapshot_bytes > 0 ? settings.snapshot_bytes : log_bytes_for(sizes);
+  // The limit of bytes would overrule a number of entries that an operator has asked for.
+  const bool is_given = settings.snapshot_bytes > 0 || settings.snapshot_entries ||
+                        settings.trailing > Settings{}.trailing;
+  config.snapshot_threshold_bytes = is_given ? settings.snapshot_bytes : log_bytes_for(sizes);
 }
 
 }  // namespace proa::server

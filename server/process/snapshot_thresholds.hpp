@@ -8,7 +8,7 @@
 namespace proa::server {
 
 struct StoredSizes {
-  std::uint64_t data = 0;  ///< bytes of keys and values
+  std::uint64_t data = 0;  ///< memory of keys and values, see kv::Store::bytes
   std::uint64_t disk = 0;  ///< its capacity; 0: unknown
 };
 

@@ -27,6 +27,11 @@ TEST(SnapshotThresholds, KeepTheLogWithinASixteenthOfTheDisk) {
   EXPECT_EQ(thresholds({.data = 2 * kGiB, .disk = 8 * kGiB}).second, kGiB / 2);
 }
 
+TEST(SnapshotThresholds, LeaveTheBytesToRaftIfTheSettingsAskForEntries) {
+  EXPECT_EQ(thresholds({}, {.snapshot_entries = 5'000'000}), EntriesAndBytes(5'000'000, 0));
+  EXPECT_EQ(thresholds({}, {.trailing = 5'000'000}), EntriesAndBytes(200'000, 0));
+}
+
 TEST(SnapshotThresholds, AreThoseOfTheSettings) {
   const Settings settings{.snapshot_entries = 0, .snapshot_bytes = 100 * kGiB};
   EXPECT_EQ(thresholds({.data = 2 * kGiB, .disk = 8 * kGiB}, settings),
