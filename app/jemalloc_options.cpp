@@ -5,8 +5,8 @@
 // of them. If glibc has only one arena, the loop waits for seconds while the old data is freed.
 //
 // jemalloc returns freed memory within about a second. It needs a thread of its own for that,
-// because a thread of the lanes can be idle for hours. By default it returns blocks of 8 MiB at
-// once, so that each copy of a large value gets fresh pages. The environment variable MALLOC_CONF
-// wins.
+// because a thread of the lanes can be idle for hours. Without oversize_threshold:0 it returns
+// blocks of 8 MiB at once, and each copy of a large value needs fresh pages. The environment
+// variable MALLOC_CONF wins.
 const char* malloc_conf =
     "background_thread:true,max_background_threads:1,dirty_decay_ms:1000,oversize_threshold:0";
