@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <utility>
 
 #include "proa/base/time.hpp"
@@ -12,6 +13,8 @@ class ReadLoad {
  public:
   /// For longer writes, waking the thread of the lane costs a tenth or less.
   static constexpr Duration kQuickWriteMax = std::chrono::microseconds{500};
+  /// The leader may have a shorter heartbeat timeout than this server.
+  static constexpr Duration kEarlyHeartbeatMax = std::chrono::milliseconds{20};
   /// More reads are expected for so long after a read.
   static constexpr Duration kMemory = std::chrono::seconds{1};
 
@@ -19,7 +22,8 @@ class ReadLoad {
   /// Regular heartbeats come after a tenth of the timeout or later. Much earlier ones confirm
   /// reads.
   void on_heartbeat(Instant now, Duration heartbeat_timeout) {
-    if (now < std::exchange(next_heartbeat_, now + heartbeat_timeout / 20)) on_read(now);
+    const Duration early = std::min(heartbeat_timeout / 20, kEarlyHeartbeatMax);
+    if (now < std::exchange(next_heartbeat_, now + early)) on_read(now);
   }
   void on_written(Duration took) { write_time_ = (write_time_ * 7 + took) / 8; }
 

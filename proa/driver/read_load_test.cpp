@@ -40,5 +40,14 @@ TEST(ReadLoad, OfAFollowerShowsInHeartbeatsThatComeEarly) {
   EXPECT_TRUE(load.write_delays_reads(kStart + 110ms));
 }
 
+TEST(ReadLoad, DoesNotShowInRegularHeartbeatsWhateverTheTimeouts) {
+  for (const auto& [pause, timeout] : {std::pair{10ms, 100ms}, std::pair{100ms, 8000ms}}) {
+    ReadLoad load = after_writes_of(1ms);
+    load.on_heartbeat(kStart, timeout);
+    load.on_heartbeat(kStart + pause, timeout);
+    EXPECT_FALSE(load.write_delays_reads(kStart + pause));
+  }
+}
+
 }  // namespace
 }  // namespace proa::driver
