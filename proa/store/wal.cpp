@@ -18,6 +18,10 @@ constexpr int kReadsMax = 8;  // tries of a read whose segments are recycled mea
 }  // namespace
 
 struct Wal::Shared : store::WalShared {
+  void keep(std::uint64_t sequence, const EntryView& batch) {
+    partly_read.with([&](auto& batches) { batches.keep(sequence, batch); });
+  }
+
   Guarded<store::PartlyReadBatches> partly_read;
 };
 class Wal::Writer : public store::WalWriter {
@@ -210,7 +214,7 @@ Result<EntryView> Wal::read_once(IndexRange range, std::size_t bytes_max) const 
       const EntryView fitting = part.prefix(SIZE_MAX, room);
       if (entries.empty() || fitting.encoded_bytes() <= room) entries.append(fitting);
       if (entries.last_index() < place.live.last) {
-        shared_->partly_read.with([&](auto& batches) { batches.keep(place.batch, batch); });
+        shared_->keep(place.batch, batch);
         return entries;
       }
       range.first = next(entries.last_index());
