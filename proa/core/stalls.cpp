@@ -5,8 +5,8 @@
 
 namespace proa::core {
 
-/// The others commit without this leader's disk and state machine, but it answers only what it has
-/// applied itself. Runs with every heartbeat.
+/// A leader answers only what it has applied itself, so its callers wait for its disk and its state
+/// machine. Runs with every heartbeat.
 void Consensus::check_stalls(Instant now, Leader& leader) {
   const bool is_only_voter = std::none_of(leader.peers.begin(), leader.peers.end(),
                                           [](const Progress& peer) { return peer.has_vote(); });

@@ -16,7 +16,7 @@ void Consensus::on(Instant now, const TransferRequested& requested) {
   const Result<ServerId> target = transfer_target(now, *leader, requested.to);
   if (!target) return fail_proposal(requested.id, 1, target.error());
   begin_transfer(now, *leader, requested.id, *target);
-  advance_commit(now);  // no longer waits for this server's disk
+  advance_commit(now);  // during a transfer, a majority commits without this server's disk
 }
 
 void Consensus::begin_transfer(Instant now, Leader& leader, ProposalId id, const ServerId& target) {
