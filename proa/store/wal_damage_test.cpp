@@ -223,11 +223,14 @@ TEST_F(WalDamage, RefusesABatchThatBelongsElsewhere) {
   EXPECT_TRUE(contains(refusal(), "found a batch that starts with entry 5")) << refusal();
   stop();
   std::vector<std::byte> longer(body.begin(), body.end());
-  longer.push_back({});
+  longer.push_back(std::byte{0xa0});  // a short entry
   other = fitting;
   other.bytes = longer.size();
   put(other, longer);
   EXPECT_TRUE(contains(refusal(), "the entries do not fill the batch")) << refusal();
+  longer.back() = {};
+  put(other, longer);
+  EXPECT_TRUE(contains(refusal(), "an entry cannot be decoded")) << refusal();
 }
 
 TEST_F(WalDamage, RefusesASegmentThatBelongsElsewhere) {
@@ -463,24 +466,24 @@ TEST_F(WalDamage, TellsANewerFormatFromDamage) {
   start();
   write(1, 3);
   stop();
-  // A header of format 2, longer than that of format 1.
+  // A header of format 3, longer than that of format 2.
   std::vector<std::byte> newer(100);
   const auto ours = content(0);
   std::copy_n(ours.begin(), 4, newer.begin());
-  newer[4] = std::byte{2};
+  newer[4] = std::byte{3};
   newer[6] = std::byte{100};
   std::ranges::copy(little_endian(crc32c(ByteView{newer}.first(96))), newer.begin() + 96);
   overwrite(0, 0, newer);
   const auto before = content(0);
   start();
-  EXPECT_TRUE(contains(refusal(Errc::unsupported_protocol), "newer format than 1"));
+  EXPECT_TRUE(contains(refusal(Errc::unsupported_protocol), "newer format than 2"));
   EXPECT_EQ(content(0), before);
   EXPECT_EQ(segments().size(), 1U);
   stop();
   flip_bit(0, 9);  // only the second copy is left
   overwrite(0, kBlock, newer);
   start();
-  EXPECT_TRUE(contains(refusal(Errc::unsupported_protocol), "newer format than 1"));
+  EXPECT_TRUE(contains(refusal(Errc::unsupported_protocol), "newer format than 2"));
 }
 
 }  // namespace

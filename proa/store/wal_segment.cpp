@@ -8,6 +8,7 @@
 #include "proa/store/detail/directory.hpp"
 #include "proa/store/detail/wal_records.hpp"
 #include "proa/wire/entry_codec.hpp"
+#include "proa/wire/short_entries.hpp"
 
 namespace proa::store {
 namespace {
@@ -115,10 +116,12 @@ Result<EntryView> decode_entries(const Segment& segment, std::uint64_t offset,
                                  const FoundBatch& batch) {
   PROA_ASSERT(batch.whole);
   if (batch.header.count == 0) return EntryView{};
-  auto decoded = wire::decode_block(batch.body, batch.header.count);
   const std::string index = "entry " + to_string(batch.header.first_index);
+  const auto expanded = wire::expand(batch.body, batch.header.first_index);
+  if (!expanded) return corrupt(segment, offset, index + ": " + expanded.error().detail);
+  auto decoded = wire::decode_block(*expanded, batch.header.count);
   if (!decoded) return corrupt(segment, offset, index + ": " + decoded.error().detail);
-  if (!decoded->has_value() || (*decoded)->bytes != batch.body.size()) {
+  if (!decoded->has_value() || (*decoded)->bytes != expanded->size()) {
     return corrupt(segment, offset, index + ": the entries do not fill the batch");
   }
   EntryView entries((*decoded)->block);

@@ -43,6 +43,17 @@ TEST_F(WalSizes, FindsTheSecondHeaderWithEveryBlockSize) {
   }
 }
 
+TEST_F(WalSizes, StoresEntriesThatAreAlikeShort) {
+  start();
+  const EntryView entries = commands(1, 300, 10);
+  ASSERT_GT(entries.encoded_bytes(), 5 * kBlock);
+  ASSERT_TRUE(log_->write({.entries = entries}));
+  EXPECT_EQ(log_->counters().written_bytes, kBlock);
+  stop();
+  start();
+  EXPECT_EQ(log_->read({{1}, {300}}, SIZE_MAX).value(), entries);
+}
+
 TEST_F(WalSizes, RefusesSegmentsOutOfRange) {
   for (const std::uint64_t bytes : {std::uint64_t{0}, WalOptions::kSegmentBytesMax + 1}) {
     segment_bytes_ = bytes;

@@ -19,7 +19,6 @@ constexpr std::uint64_t kZeroBytesMax = std::uint64_t{192} << 10;
 constexpr std::uint64_t kZeroPartsOfSegment = 8;  ///< one write has zeros for at most one part
 /// From this size on, a write of zeros takes longer than the file system's metadata in a sync.
 constexpr std::uint64_t kBatchWithoutZeros = std::uint64_t{64} << 10;
-constexpr std::size_t kUsualPieces = 3;  ///< of a write: header, entries, zeros
 
 }  // namespace
 
@@ -141,9 +140,10 @@ Result<std::uint64_t> WalWriter::append(BatchHeader header, const EntryView& ent
   if (header.kind != BatchKind::prefix_removal) {
     header.commit_hint = std::min(header.commit_hint, last);
   }
-  PROA_TRY(make_room(kBatchHeaderBytes + entries.encoded_bytes()));
+  wire::ShortenedEntries shortened = wire::shorten(entries);
+  PROA_TRY(make_room(kBatchHeaderBytes + shortened.bytes));
   const std::uint64_t offset = tail_.end;
-  PROA_TRY(write_batch(header, entries));
+  PROA_TRY(write_batch(header, std::move(shortened)));
   tail_.records.add({.kind = header.kind,
                      .offset = offset,
                      .first_index = header.first_index,
@@ -155,18 +155,15 @@ Result<std::uint64_t> WalWriter::append(BatchHeader header, const EntryView& ent
 }
 
 /// One write of whole blocks and one sync.
-Result<void> WalWriter::write_batch(BatchHeader& header, const EntryView& entries) {
+Result<void> WalWriter::write_batch(BatchHeader& header, wire::ShortenedEntries entries) {
   header.segment = tail_.segment->header.sequence;
   header.batch = tail_.last_batch + 1;
-  header.bytes = entries.encoded_bytes();
+  header.bytes = entries.bytes;
   header.previous_chain = tail_.last_chain;
   header.chain = begin_chain(header);
-  std::vector<ByteView> pieces;
-  pieces.reserve(kUsualPieces);
-  entries.for_each_piece([&](ByteView piece) {
+  std::vector<ByteView>& pieces = entries.pieces;
+  for (const ByteView piece : pieces)
     header.chain = crc32c(piece, header.chain);
-    pieces.push_back(piece);
-  });
   const std::vector<std::byte> head = encode(header, crc_seed(tail_.segment->header));
   pieces.insert(pieces.begin(), head);
   const std::uint64_t end = tail_.end + head.size() + header.bytes;

@@ -21,8 +21,8 @@ inline constexpr std::size_t kDataApartMin = 2048;
 /// Size of the shortest entry with all fields.
 inline constexpr std::size_t kEntryBytesMin = 65;
 
-/// Encodes each entry once, as an element of the Entries array of AppendEntries. The log stores the
-/// same bytes. Payloads must be shorter than 4 GiB.
+/// Encodes each entry once, as an element of the Entries array of AppendEntries. Payloads must be
+/// shorter than 4 GiB.
 std::shared_ptr<const EntryBlock> encode_block(std::span<const NewEntry> entries);
 
 /// Encodes entries that a user's transport or log store has filled in without their encoded form.

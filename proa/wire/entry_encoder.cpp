@@ -2,6 +2,7 @@
 #include <cstring>
 
 #include "proa/base/detail/byte_order.hpp"
+#include "proa/wire/buffer_writer.hpp"
 #include "proa/wire/entry_codec.hpp"
 #include "proa/wire/entry_layout.hpp"
 #include "proa/wire/time_codec.hpp"
@@ -23,11 +24,12 @@ class Opening {
   bool is_for(const WallTime& time) const { return time_ == time; }
   std::size_t size() const { return size_; }
 
-  /// Writes kBytesMax bytes, of which size() are used: a copy of fixed size is faster.
-  void write(std::byte* to) const { std::memcpy(to, bytes_, kBytesMax); }
-  static constexpr std::size_t kBytesMax = 40;
+  /// The entry continues for more than kBytesMax - size() bytes.
+  void write(BufferWriter& out) const { out.put_first(bytes_, size_); }
 
  private:
+  static constexpr std::size_t kBytesMax = 40;
+
   void put(std::string_view text) {
     std::memcpy(bytes_ + size_, text.data(), text.size());
     size_ += text.size();
@@ -37,13 +39,6 @@ class Opening {
   std::size_t size_ = 0;
   std::byte bytes_[kBytesMax] = {};
 };
-
-constexpr std::size_t number_size(std::uint64_t value) {
-  if (value < 0x80) return 1;
-  if (value <= 0xff) return 2;
-  if (value <= 0xffff) return 3;
-  return value <= 0xffffffff ? 5 : 9;
-}
 
 std::size_t string_head_size(const SharedBytes& bytes) {
   if (bytes.data() == nullptr || bytes.size() < 32) return 1;
@@ -61,70 +56,9 @@ std::size_t encoded_size(const NewEntry& entry, std::size_t opening_size) {
          kTypeKey.size() + number_size(static_cast<std::uint64_t>(entry.kind));
 }
 
-/// Writes into a buffer that is large enough.
-class BufferWriter {
- public:
-  explicit BufferWriter(std::byte* at) : at_(at) {}
-  const std::byte* at() const { return at_; }
-
-  void put(ByteView bytes) {
-    if (bytes.empty()) return;
-    std::memcpy(at_, bytes.data(), bytes.size());
-    at_ += bytes.size();
-  }
-  void put(std::string_view key) { put(view_of(key)); }
-  // The entry continues for more than kBytesMax - size() bytes and overwrites the unused ones.
-  void put(const Opening& opening) {
-    opening.write(at_);
-    at_ += opening.size();
-  }
-
-  void number(std::uint64_t value) {
-    if (value < 0x80) {
-      *at_++ = static_cast<std::byte>(value);
-    } else if (value <= 0xff) {
-      tagged<std::uint8_t>(0xcc, value);
-    } else if (value <= 0xffff) {
-      tagged<std::uint16_t>(0xcd, value);
-    } else if (value <= 0xffffffff) {
-      tagged<std::uint32_t>(0xce, value);
-    } else {
-      tagged<std::uint64_t>(0xcf, value);
-    }
-  }
-
-  void string_head(const SharedBytes& bytes) {
-    if (bytes.data() == nullptr) {
-      *at_++ = std::byte{0xc0};
-    } else if (bytes.size() < 32) {
-      *at_++ = static_cast<std::byte>(0xa0 | bytes.size());
-    } else if (bytes.size() <= 0xffff) {
-      tagged<std::uint16_t>(0xda, bytes.size());
-    } else {
-      tagged<std::uint32_t>(0xdb, bytes.size());
-    }
-  }
-
-  /// Writes the bytes and returns the written ones. Absent bytes stay absent.
-  ByteView string_body(const SharedBytes& bytes) {
-    const ByteView written{bytes.data() == nullptr ? nullptr : at_, bytes.size()};
-    put(bytes.view());
-    return written;
-  }
-
- private:
-  template <class T>
-  void tagged(std::uint8_t tag, std::uint64_t value) {
-    *at_++ = std::byte{tag};
-    put(big_endian(static_cast<T>(value)));
-  }
-
-  std::byte* at_;
-};
-
 Entry write_entry(BufferWriter& out, const NewEntry& from, const Opening& opening) {
   const std::byte* const begin = out.at();
-  out.put(opening);
+  opening.write(out);
   out.string_head(from.data);
   const bool data_apart = is_not_copied(from);
   const std::byte* const split = out.at();

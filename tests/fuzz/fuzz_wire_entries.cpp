@@ -4,9 +4,10 @@
 #include <vector>
 
 #include "proa/wire/entry_codec.hpp"
+#include "proa/wire/short_entries.hpp"
 
 // The decoder of entries must not read beyond its input, and accepted entries must survive
-// encoding. The first byte is the number of entries.
+// encoding and the log. The first byte is the number of entries.
 
 namespace proa::wire {
 namespace {
@@ -40,9 +41,20 @@ std::shared_ptr<const EntryBlock> encoded_anew(const EntryBlock& block) {
   return encode_block(entries);
 }
 
+void expect_same_after_log(const EntryView& entries, ByteView encoded) {
+  std::string stored;
+  const ShortenedEntries shortened = shorten(entries);
+  for (const ByteView piece : shortened.pieces)
+    stored += text_of(piece);
+  const auto expanded = expand(SharedBytes::copy_of(stored), entries.first_index());
+  PROA_ASSERT(expanded.has_value());
+  PROA_ASSERT(equal(*expanded, encoded));
+}
+
 void test(ByteView input) {
   const auto count = static_cast<std::size_t>(input[0]);
   const SharedBytes chunk = SharedBytes::copy_of(input.subspan(1));
+  static_cast<void>(expand(chunk, {count}));
   const auto decoded = decode_block(chunk, count);
   if (!decoded || !decoded->has_value()) return;
   const EntryBlock& block = *(*decoded)->block;
@@ -52,6 +64,7 @@ void test(ByteView input) {
     expect_inside(entry.head, chunk);
     static_cast<void>(describe(entry));
   }
+  expect_same_after_log(EntryView{(*decoded)->block}, chunk.view().first((*decoded)->bytes));
   const SharedBytes anew = SharedBytes::take(bytes_of(*encoded_anew(block)));
   const auto again = decode_block(anew, count);
   PROA_ASSERT(again.has_value());

@@ -8,11 +8,12 @@
 #include "proa/base/ids.hpp"
 #include "proa/store/detail/header.hpp"
 
-// The format of segments, as described in docs/storage.md.
+// The format of segments, as described in docs/storage.md. Format 1 has no short entries and is
+// read in the same way.
 namespace proa::store {
 
-inline constexpr HeaderKind kSegmentHeader{.magic = 0x53575250, .format = 1};  // "PRWS"
-inline constexpr HeaderKind kBatchHeader{.magic = 0x42575250, .format = 1};    // "PRWB"
+inline constexpr HeaderKind kSegmentHeader{.magic = 0x53575250, .format = 2};  // "PRWS"
+inline constexpr HeaderKind kBatchHeader{.magic = 0x42575250, .format = 2};    // "PRWB"
 inline constexpr HeaderKind kFooterHeader{.magic = 0x46575250, .format = 1};   // "PRWF"
 
 inline constexpr std::uint32_t kBlockBytesMin = 4096;
@@ -50,7 +51,7 @@ struct BatchHeader {
   std::uint64_t batch = 0;    ///< strictly increasing over the life of the directory
   LogIndex first_index = {};
   std::uint64_t count = 0;  ///< entries
-  std::uint64_t bytes = 0;  ///< of the entries, which follow the header
+  std::uint64_t bytes = 0;  ///< of the shortened entries, which follow the header
   LogIndex commit_hint = {};
   Term term_before = {};             ///< of a restart: the term of the entry before `first_index`
   std::uint32_t previous_chain = 0;  ///< chain value of the batch before

@@ -40,7 +40,7 @@ struct FoundBatch {
   HeaderState state = HeaderState::damaged;  ///< of its header
   BatchHeader header = {};
   bool whole = false;     ///< header and entries match their checksums
-  SharedBytes body = {};  ///< the entries
+  SharedBytes body = {};  ///< the shortened entries
 };
 Result<FoundBatch> read_batch(const Segment& segment, std::uint64_t offset);
 

@@ -13,6 +13,7 @@
 #include "proa/store/detail/wal_recovery.hpp"
 #include "proa/store/detail/wal_spares.hpp"
 #include "proa/store/wal.hpp"
+#include "proa/wire/short_entries.hpp"
 
 namespace proa::store {
 
@@ -48,7 +49,7 @@ class WalWriter {
   std::uint64_t segment_bytes() const;
   Result<std::uint64_t> append(BatchHeader header, const EntryView& entries,
                                const EntriesSummary& summary);
-  Result<void> write_batch(BatchHeader& header, const EntryView& entries);
+  Result<void> write_batch(BatchHeader& header, wire::ShortenedEntries entries);
   std::uint64_t end_of_zeros(std::uint64_t next_batch) const;
   Result<void> make_room(std::uint64_t bytes);
   Result<void> seal();

@@ -1,0 +1,161 @@
+#include "proa/wire/short_entries.hpp"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+
+#include "proa/wire/buffer_writer.hpp"
+#include "proa/wire/entry_codec.hpp"
+#include "proa/wire/entry_layout.hpp"
+#include "proa/wire/msgpack_reader.hpp"
+
+namespace proa::wire {
+namespace {
+
+constexpr std::size_t kTimeBytes = 15;
+constexpr std::size_t kBeforeData = kEntryStart.size() + kTimeBytes + kDataKey.size();
+constexpr std::string_view kBetweenDataAndIndex =
+    "\xaa"
+    "Extensions\xc0\xa5"
+    "Index";
+constexpr std::size_t kAfterIndexMax = 32;  // limits what one short entry expands to
+constexpr std::size_t kStringHeadMax = 3;
+
+/// An entry in the usual form, without extensions.
+struct Parts {
+  ByteView before_data;
+  ByteView data;  ///< with its msgpack head
+  ByteView after_index;
+};
+
+/// The fixstr or str 16 at the start of `bytes`, with its head. Empty: there is no complete one.
+ByteView string_at(ByteView bytes) {
+  if (bytes.empty()) return {};
+  const auto tag = static_cast<std::uint8_t>(bytes[0]);
+  std::size_t size = 0;
+  if (tag >= 0xa0 && tag <= 0xbf) {
+    size = 1 + (tag & 0x1fU);
+  } else if (tag == 0xda && bytes.size() >= kStringHeadMax) {
+    size = kStringHeadMax + from_big_endian<std::uint16_t>(&bytes[1]);
+  }
+  return bytes.first(size <= bytes.size() ? size : 0);
+}
+
+/// Removes `expected` from the start of `bytes`. False: they begin otherwise.
+bool skip(ByteView& bytes, ByteView expected) {
+  if (bytes.size() < expected.size() || !equal(bytes.first(expected.size()), expected))
+    return false;
+  bytes = bytes.subspan(expected.size());
+  return true;
+}
+
+/// Looks only at the bytes, so that shorten() and expand() find the same parts.
+std::optional<Parts> parts_of(ByteView entry, LogIndex index) {
+  if (entry.size() <= kBeforeData) return std::nullopt;
+  const ByteView data = string_at(entry.subspan(kBeforeData));
+  ByteView rest = entry.subspan(kBeforeData + data.size());
+  std::array<std::byte, number_size(UINT64_MAX)> number = {};
+  BufferWriter out{number.data()};
+  out.number(index.value);
+  const bool is_usual = !data.empty() && skip(rest, view_of(kBetweenDataAndIndex)) &&
+                        skip(rest, {number.data(), out.at()}) && rest.size() <= kAfterIndexMax;
+  if (!is_usual) return std::nullopt;
+  return Parts{.before_data = entry.first(kBeforeData), .data = data, .after_index = rest};
+}
+
+std::optional<Parts> parts_of_small(const Entry& entry) {
+  if (entry.data_apart || !entry.tail.empty()) return std::nullopt;
+  std::optional<Parts> parts = parts_of(entry.head, entry.index);
+  if (parts && parts->data.size() >= kStringHeadMax + kDataApartMin) return std::nullopt;
+  return parts;
+}
+
+bool are_alike(const Parts& a, const Parts& b) {
+  return equal(a.before_data.first<kBeforeData>(), b.before_data.first<kBeforeData>()) &&
+         equal(a.after_index, b.after_index);
+}
+
+void add(ShortenedEntries& to, ByteView bytes) {
+  if (bytes.empty()) return;
+  to.bytes += bytes.size();
+  if (to.pieces.empty() || to.pieces.back().data() + to.pieces.back().size() != bytes.data()) {
+    to.pieces.push_back(bytes);
+    return;
+  }
+  to.pieces.back() = {to.pieces.back().data(), to.pieces.back().size() + bytes.size()};
+}
+
+/// Counts what a BufferWriter would write.
+struct ByteCounter {
+  void put(ByteView part) { bytes += part.size(); }
+  void number(std::uint64_t value) { bytes += number_size(value); }
+  std::size_t bytes = 0;
+};
+
+template <class Writer>
+Result<void> write_expanded(ByteView shortened, LogIndex index, Writer& out) {
+  std::optional<Parts> model;
+  std::vector<Entry> whole;
+  for (MsgpackReader in{shortened}; !in.rest().empty(); index = next(index)) {
+    const ByteView data = model ? string_at(in.rest()) : ByteView{};
+    if (!data.empty()) {
+      in.advance(data.size());
+      out.put(model->before_data.first<kBeforeData>());
+      out.put(data);
+      out.put(view_of(kBetweenDataAndIndex));
+      out.number(index.value);
+      out.put(model->after_index);
+      continue;
+    }
+    whole.clear();
+    if (!read_entry(in, whole)) {
+      return fail(Errc::protocol_error, "an entry cannot be decoded: " +
+                                            (in.incomplete() ? "it is incomplete" : in.error()));
+    }
+    out.put(whole.front().head);
+    model = parts_of(whole.front().head, index);
+  }
+  return {};
+}
+
+}  // namespace
+
+ShortenedEntries shorten(const EntryView& entries) {
+  constexpr std::size_t kUsualPieces = 4;  // the log adds a header and zeros
+  ShortenedEntries result;
+  result.pieces.reserve(kUsualPieces);
+  std::optional<Parts> model;
+  std::byte* unused = nullptr;  // of result.strings
+  entries.for_each([&](const Entry& entry) {
+    const std::optional<Parts> parts = parts_of_small(entry);
+    if (!parts || !model || !are_alike(*parts, *model)) {
+      model = parts;
+      add(result, entry.head);
+      if (entry.data_apart) add(result, entry.data);
+      add(result, entry.tail);
+      return;
+    }
+    if (unused == nullptr) {
+      result.strings = std::make_unique_for_overwrite<std::byte[]>(
+          std::min(entries.encoded_bytes(), entries.size() * (kStringHeadMax + kDataApartMin)));
+      unused = result.strings.get();
+    }
+    std::memcpy(unused, parts->data.data(), parts->data.size());
+    add(result, {unused, parts->data.size()});
+    unused += parts->data.size();
+  });
+  return result;
+}
+
+Result<SharedBytes> expand(const SharedBytes& shortened, LogIndex first) {
+  ByteCounter counter;
+  PROA_TRY(write_expanded(shortened, first, counter));
+  if (counter.bytes == shortened.size()) return shortened;
+  auto buffer = std::make_shared_for_overwrite<std::byte[]>(counter.bytes);
+  BufferWriter out{buffer.get()};
+  PROA_TRY(write_expanded(shortened, first, out));
+  const ByteView written{buffer.get(), counter.bytes};
+  return SharedBytes{std::move(buffer), written};
+}
+
+}  // namespace proa::wire

@@ -1,0 +1,162 @@
+#include "proa/wire/short_entries.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "proa/base/random.hpp"
+#include "proa/wire/entry_codec.hpp"
+
+namespace proa::wire {
+namespace {
+
+using testing::HasSubstr;
+
+constexpr WallTime kTime{.unix_seconds = 1'800'000'000};
+
+std::vector<NewEntry> commands(LogIndex first, const std::vector<std::string>& payloads) {
+  std::vector<NewEntry> entries;
+  entries.reserve(payloads.size());
+  for (const std::string& payload : payloads) {
+    entries.push_back({.index = first + entries.size(),
+                       .term = {3},
+                       .appended_at = kTime,
+                       .data = SharedBytes::copy_of(payload)});
+  }
+  return entries;
+}
+
+EntryView encode(std::span<const NewEntry> entries) { return EntryView{encode_block(entries)}; }
+
+std::string on_wire(const EntryView& entries) {
+  std::string bytes;
+  entries.for_each_piece([&](ByteView piece) { bytes += text_of(piece); });
+  return bytes;
+}
+
+/// As a follower has them.
+EntryView received(const std::string& bytes, std::size_t count) {
+  return EntryView{decode_block(SharedBytes::copy_of(bytes), count).value().value().block};
+}
+
+std::string in_log(const EntryView& entries) {
+  const ShortenedEntries shortened = shorten(entries);
+  std::string bytes;
+  for (const ByteView piece : shortened.pieces)
+    bytes += text_of(piece);
+  EXPECT_EQ(shortened.bytes, bytes.size());
+  return bytes;
+}
+
+std::string expanded(const std::string& bytes, LogIndex first) {
+  const Result<SharedBytes> result = expand(SharedBytes::copy_of(bytes), first);
+  return result ? std::string{text_of(*result)} : to_string(result.error());
+}
+
+TEST(ShortEntries, AnEntryLikeTheOneBeforeIsItsData) {
+  const std::string long_data(300, 'x');
+  const EntryView entries = encode(commands({7}, {"first", "ab", "", long_data}));
+  const std::string stored =
+      on_wire(entries.sub({{7}, {7}})) + "\xa2" + "ab" + "\xa0" + "\xda\x01\x2c" + long_data;
+  EXPECT_EQ(in_log(entries), stored);
+  EXPECT_EQ(in_log(received(on_wire(entries), 4)), stored);
+  EXPECT_EQ(expanded(stored, {7}), on_wire(entries));
+}
+
+TEST(ShortEntries, TheIndexMayGetLonger) {
+  for (const std::uint64_t last_short : {0x7fULL, 0xffULL, 0xffffULL, 0xffffffffULL}) {
+    const EntryView entries = encode(commands({last_short}, {"a", "b"}));
+    EXPECT_TRUE(in_log(entries).ends_with(std::string{"\xa1"} + "b")) << last_short;
+    EXPECT_EQ(expanded(in_log(entries), {last_short}), on_wire(entries));
+  }
+}
+
+TEST(ShortEntries, AnEntryThatDiffersInMoreStaysWhole) {
+  const std::vector<void (*)(NewEntry&)> changes = {
+      [](NewEntry& entry) { entry.term = {4}; },
+      [](NewEntry& entry) { entry.kind = EntryKind::barrier; },
+      [](NewEntry& entry) { entry.appended_at.nanoseconds = 1; },
+      [](NewEntry& entry) { entry.appended_at.zone_seconds = 3600; },
+      [](NewEntry& entry) { entry.data = {}; },
+      [](NewEntry& entry) { entry.extensions = SharedBytes::copy_of(""); },
+      [](NewEntry& entry) { entry.data = SharedBytes::take(std::string(kDataApartMin, 'x')); }};
+  for (std::size_t change = 0; change < changes.size(); ++change) {
+    std::vector<NewEntry> plain = commands({1}, {"a", "b", "c"});
+    changes[change](plain[1]);
+    const std::string bytes = on_wire(encode(plain));
+    EXPECT_EQ(in_log(encode(plain)), bytes) << change;
+    EXPECT_EQ(in_log(received(bytes, 3)), bytes) << change;
+  }
+}
+
+TEST(ShortEntries, KeepsAFieldOfANewerVersion) {
+  std::string bytes;
+  for (const NewEntry& entry : commands({1}, {"a", "b", "c"})) {
+    const std::string value = entry.index == LogIndex{3} ? "\x02" : "\x01";
+    bytes += "\x87" + on_wire(encode({&entry, 1})).substr(1) + "\xa4Zone" + value;
+  }
+  const std::string stored = in_log(received(bytes, 3));
+  EXPECT_EQ(stored.size(), bytes.size() / 3 * 2 + 2);
+  EXPECT_EQ(expanded(stored, {1}), bytes);
+}
+
+TEST(ShortEntries, WholeEntriesAreNotCopied) {
+  const EntryView entries = encode(commands({1}, {"a", "b"}));
+  const SharedBytes format_1 = SharedBytes::take(on_wire(entries));
+  EXPECT_EQ(expand(format_1, {1}).value().data(), format_1.data());
+  const EntryView large = encode(commands({1}, {std::string(kDataApartMin, 'x')}));
+  EXPECT_EQ(shorten(large).pieces.at(1).data(), large.front().data.data());
+}
+
+TEST(ShortEntries, RefusesAShortEntryWithoutAModel) {
+  const std::string short_entry = std::string{"\xa1"} + "b";
+  EXPECT_THAT(expanded(short_entry, {1}), HasSubstr("an entry cannot be decoded"));
+  std::vector<NewEntry> plain = commands({1}, {"a", "b"});
+  plain[1].extensions = SharedBytes::copy_of("e");
+  EXPECT_THAT(expanded(on_wire(encode(plain)) + short_entry, {1}),
+              HasSubstr("an entry cannot be decoded"));
+}
+
+TEST(ShortEntries, RefusesAnIncompleteEntry) {
+  const EntryView entries = encode(commands({1}, {"a", std::string(40, 'x')}));
+  const std::string stored = in_log(entries);
+  for (std::size_t size = 1; size < stored.size(); ++size) {
+    if (size == entries.front().encoded_size()) continue;
+    EXPECT_THAT(expanded(stored.substr(0, size), {1}), HasSubstr("an entry cannot be decoded"));
+  }
+}
+
+/// Mostly alike, in several blocks.
+EntryView random_entries(Random& random) {
+  static constexpr std::size_t kSizes[] = {0, 1, 31, 32, 255, 256, 2047, 2048, 65535, 65536};
+  NewEntry entry{.index = {(random.next() >> random.between(1, 63)) + 1}, .appended_at = kTime};
+  EntryView entries;
+  for (std::uint64_t blocks = random.between(1, 3); blocks > 0; --blocks) {
+    std::vector<NewEntry> block(random.between(1, 12));
+    for (NewEntry& added : block) {
+      if (random.percent(10)) entry.term = {random.next() >> random.below(64)};
+      if (random.percent(10)) entry.appended_at.nanoseconds += 1;
+      const std::size_t size =
+          random.percent(10) ? kSizes[random.below(std::size(kSizes))] : random.below(60);
+      entry.data = SharedBytes::take(std::string(size, static_cast<char>(random.next())));
+      added = entry;
+      if (random.percent(5)) added.extensions = entry.data;
+      entry.index = next(entry.index);
+    }
+    entries.append(random.percent(50) ? encode(block)
+                                      : received(on_wire(encode(block)), block.size()));
+  }
+  return entries;
+}
+
+TEST(ShortEntries, RandomEntriesComeBackByteForByte) {
+  Random random{1};
+  for (int round = 0; round < 1000; ++round) {
+    const EntryView entries = random_entries(random);
+    ASSERT_EQ(expanded(in_log(entries), entries.first_index()), on_wire(entries)) << round;
+  }
+}
+
+}  // namespace
+}  // namespace proa::wire
