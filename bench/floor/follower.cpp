@@ -57,6 +57,7 @@ void run_follower(Fd leader, const std::string& path, const Load& load) {
     epoll.wait();
     inbox.read_from(leader.get());
     batch.clear();
+    std::vector<wire::ShortenedEntries> shortened;
     Header header;
     std::span<std::byte> body;
     Acknowledgement answer;
@@ -65,10 +66,11 @@ void run_follower(Fd leader, const std::string& path, const Load& load) {
       if (header.kind == Header::Kind::report) answer.is_report = 1;
       answer.round = header.round;
       if (header.kind != Header::Kind::round) continue;
-      batch.push_back({body.data(), body.size()});
-      if (!load.encodes) continue;
-      decode_request(body);
-      compute_checksum(body);
+      if (load.encodes) {
+        shortened.push_back(add_to_batch(decode_request(body), batch));
+      } else {
+        batch.push_back({body.data(), body.size()});
+      }
     }
     if (batch.empty() && answer.is_report == 0) continue;
     if (!batch.empty()) log.append_and_sync(batch);

@@ -122,11 +122,16 @@ Nanoseconds Leader::run_round(std::size_t commands) {
   const Nanoseconds begun = now();
   ++round_;
   message_.resize(sizeof(Header) + (load_.encodes ? 0 : commands * load_.command_bytes));
-  if (load_.encodes) encoder_.append_to(message_, commands);
+  const EntryView entries = load_.encodes ? encoder_.append_to(message_, commands) : EntryView{};
   const iovec body{message_.data() + sizeof(Header), message_.size() - sizeof(Header)};
   send_to_all({.kind = Header::Kind::round}, body.iov_len);
-  if (load_.encodes) compute_checksum(message_);
-  log_.append_and_sync(std::span{&body, 1});
+  if (load_.encodes) {
+    std::vector<iovec> batch;
+    const wire::ShortenedEntries shortened = add_to_batch(entries, batch);
+    log_.append_and_sync(batch);
+  } else {
+    log_.append_and_sync(std::span{&body, 1});
+  }
   while (!a_follower_has(round_)) {
     epoll_.wait();
     take_acknowledgements();
