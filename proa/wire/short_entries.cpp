@@ -94,17 +94,17 @@ struct ByteCounter {
 
 template <class Writer>
 Result<void> write_expanded(ByteView shortened, LogIndex index, Writer& out) {
-  std::optional<Parts> model;
+  std::optional<Parts> pattern;
   std::vector<Entry> whole;
   for (MsgpackReader in{shortened}; !in.rest().empty(); index = next(index)) {
-    const ByteView data = model ? string_at(in.rest()) : ByteView{};
+    const ByteView data = pattern ? string_at(in.rest()) : ByteView{};
     if (!data.empty()) {
       in.advance(data.size());
-      out.put(model->before_data.first<kBeforeData>());
+      out.put(pattern->before_data.first<kBeforeData>());
       out.put(data);
       out.put(view_of(kBetweenDataAndIndex));
       out.number(index.value);
-      out.put(model->after_index);
+      out.put(pattern->after_index);
       continue;
     }
     whole.clear();
@@ -113,7 +113,7 @@ Result<void> write_expanded(ByteView shortened, LogIndex index, Writer& out) {
                                             (in.incomplete() ? "it is incomplete" : in.error()));
     }
     out.put(whole.front().head);
-    model = parts_of(whole.front().head, index);
+    pattern = parts_of(whole.front().head, index);
   }
   return {};
 }
@@ -124,12 +124,12 @@ ShortenedEntries shorten(const EntryView& entries) {
   constexpr std::size_t kUsualPieces = 4;  // the log adds a header and zeros
   ShortenedEntries result;
   result.pieces.reserve(kUsualPieces);
-  std::optional<Parts> model;
+  std::optional<Parts> pattern;
   std::byte* unused = nullptr;  // of result.strings
   entries.for_each([&](const Entry& entry) {
     const std::optional<Parts> parts = parts_of_small(entry);
-    if (!parts || !model || !are_alike(*parts, *model)) {
-      model = parts;
+    if (!parts || !pattern || !are_alike(*parts, *pattern)) {
+      pattern = parts;
       add(result, entry.head);
       if (entry.data_apart) add(result, entry.data);
       add(result, entry.tail);

@@ -109,7 +109,7 @@ TEST(ShortEntries, WholeEntriesAreNotCopied) {
   EXPECT_EQ(shorten(large).pieces.at(1).data(), large.front().data.data());
 }
 
-TEST(ShortEntries, RefusesAShortEntryWithoutAModel) {
+TEST(ShortEntries, RefusesAShortEntryWithoutAPattern) {
   const std::string short_entry = std::string{"\xa1"} + "b";
   EXPECT_THAT(expanded(short_entry, {1}), HasSubstr("an entry cannot be decoded"));
   std::vector<NewEntry> plain = commands({1}, {"a", "b"});
