@@ -142,8 +142,14 @@ class StoredData(unittest.TestCase):
             self.assertEqual(done.returncode, 0, f"{name}: {done.stdout}{done.stderr}")
 
     def test_version_2_of_the_key_value_store_opens_whole(self):
+        self.check_one_server("kv-2")
+
+    def test_format_2_of_the_log_opens_whole(self):
+        self.check_one_server("log-2")
+
+    def check_one_server(self, folder):
         directory = directory_for(self)
-        with tarfile.open(HERE / "kv-2" / "one-server.tar.xz") as archive:
+        with tarfile.open(HERE / folder / "one-server.tar.xz") as archive:
             archive.extractall(directory)
         port, = free_ports(1)
         server = Process([PROGRAM, "serve", "--name", "n1", "--data",
@@ -151,7 +157,7 @@ class StoredData(unittest.TestCase):
                           "--listen", f"127.0.0.1:{port}"])
         self.addCleanup(server.kill)
         server.wait_line("ready")
-        done = subprocess.run([sys.executable, HERE / "kv-2" / "contents.py", "check", str(port)],
+        done = subprocess.run([sys.executable, HERE / folder / "contents.py", "check", str(port)],
                               capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
