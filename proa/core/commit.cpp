@@ -55,6 +55,7 @@ void Consensus::advance_commit(Instant now) {
     if (was_member || before < peer.awaited_commit) peer.idle_append_due = true;
   }
   confirm_reads();
+  send_timeout_now_if_ready(now);
   step_down_if_removed(now);
   begin_waiting_changes(now);
 }

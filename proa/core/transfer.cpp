@@ -1,3 +1,4 @@
+#include <tuple>
 #include <utility>
 
 #include "proa/base/assert.hpp"
@@ -13,7 +14,8 @@ void Consensus::on(Instant now, const TransferRequested& requested) {
   if (leader == nullptr) return fail_proposal(requested.id, 1, not_leader());
   if (leader->transfer) return fail_proposal(requested.id, 1, transfer_in_progress());
   if (leader->restoring) return fail_proposal(requested.id, 1, restore_in_progress());
-  const Result<ServerId> target = transfer_target(now, *leader, requested.to);
+  const Result<ServerId> target = requested.to ? checked_target(*leader, *requested.to)
+                                               : best_voter(now, *leader, Ahead::in_applying);
   if (!target) return fail_proposal(requested.id, 1, target.error());
   begin_transfer(now, *leader, requested.id, *target);
   advance_commit(now);  // during a transfer, a majority commits without this server's disk
@@ -30,37 +32,43 @@ bool Consensus::answered_lately(Instant now, const Progress& peer) const {
   return !peer.is_unreachable && now - peer.last_contact <= options_.leader_lease_timeout;
 }
 
-/// Returns the requested server, or the voter with the greatest match index among those that
-/// answered lately. hashicorp/raft's pickServer also chooses silent ones.
-Result<ServerId> Consensus::transfer_target(Instant now, Leader& leader,
-                                            const std::optional<ServerId>& wanted) const {
+Result<ServerId> Consensus::checked_target(Leader& leader, const ServerId& wanted) const {
   if (wanted == self()) {
     return refused(Errc::invalid_config, "cannot transfer leadership to itself");
   }
-  if (wanted) {
-    const Progress* peer = leader.find(*wanted);
-    if (peer == nullptr) {
-      return refused(Errc::invalid_config, "cannot find replication state for " + wanted->value +
-                                               ": it is not in the configuration");
-    }
-    if (!peer->has_vote()) {
-      return refused(Errc::invalid_config, wanted->value + " has no vote, so it cannot be elected");
-    }
-    return *wanted;
+  const Progress* peer = leader.find(wanted);
+  if (peer == nullptr) {
+    return refused(Errc::invalid_config, "cannot find replication state for " + wanted.value +
+                                             ": it is not in the configuration");
   }
-  const auto rank = [&](const Progress& peer) {
-    return std::pair{answered_lately(now, peer), peer.match_index};
+  if (!peer->has_vote()) {
+    return refused(Errc::invalid_config, wanted.value + " has no vote, so it cannot be elected");
+  }
+  return wanted;
+}
+
+/// Returns the voter that is furthest ahead among those that answered lately. hashicorp/raft's
+/// pickServer also chooses silent ones. A server that has just started may have the whole log and
+/// still answer no caller for seconds. A Go server tells no applied index, so there the log
+/// decides.
+Result<ServerId> Consensus::best_voter(Instant now, const Leader& leader, Ahead ahead) const {
+  const auto rank = [&](const Progress& peer, const Progress& other) {
+    const bool by_applied = ahead == Ahead::in_applying && other.applied_index != LogIndex{} &&
+                            peer.applied_index != LogIndex{};
+    return std::tuple{answered_lately(now, peer), by_applied ? peer.applied_index : LogIndex{},
+                      peer.match_index};
   };
   const Progress* best = nullptr;
   for (const Progress& peer : leader.peers) {
-    if (peer.has_vote() && (best == nullptr || rank(*best) < rank(peer))) best = &peer;
+    if (peer.has_vote() && (best == nullptr || rank(*best, peer) < rank(peer, *best))) best = &peer;
   }
   if (best == nullptr) return refused(Errc::peer_unreachable, "cannot find peer");
   return best->server.id;
 }
 
 /// Tells the target to campaign once it has the whole log: then no voter has a newer one (paper
-/// §5.4.1).
+/// §5.4.1). A requested transfer also waits for the commit of that log. Two of five servers are no
+/// majority, and callers would not learn what became of uncommitted entries.
 void Consensus::send_timeout_now_if_ready(Instant now) {
   Leader* leader = leading();
   if (leader == nullptr || !leader->transfer || leader->transfer->timeout_now_sent) return;
@@ -68,6 +76,7 @@ void Consensus::send_timeout_now_if_ready(Instant now) {
   const Progress* target = leader->find(transfer.target);
   if (target == nullptr) return;
   if (target->match_index < last_index()) return;
+  if (transfer.id != ProposalId{} && commit_index_ < last_index()) return;
   send(transfer.target, TimeoutNowRequest{.leader = options_.self},
        {.term = leader->term, .kind = SentKind::timeout_now});
   transfer.timeout_now_sent = true;

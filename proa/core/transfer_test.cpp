@@ -55,6 +55,37 @@ TEST(Transfer, WithoutATargetChoosesTheMostUpToDateVoter) {
   EXPECT_EQ(timeout_nows(server.take_effects()), (std::vector{timeout_now_to(c)}));
 }
 
+/// The TimeoutNow of a leader whose followers have its log and have applied so much of it.
+std::vector<Send> transfer_after_applying(LogIndex by_b, LogIndex by_c) {
+  Consensus server = test::server({});
+  const std::vector<Sent> sent = elect(server);
+  server.step(late(), acknowledged(b, sent[0]));
+  server.step(late(), acknowledged(c, sent[1]));
+  for (const auto& [peer, applied] : {std::pair{b, by_b}, std::pair{c, by_c}}) {
+    server.step(late(),
+                replied(peer, AppendEntriesReply{.term = {2}, .success = true, .applied = applied},
+                        {.term = {2}, .kind = SentKind::heartbeat}));
+  }
+  server.step(late(), TransferRequested{.id = {7}});
+  return timeout_nows(server.take_effects());
+}
+
+TEST(Transfer, WithoutATargetAvoidsAServerThatStillAppliesItsLog) {
+  EXPECT_EQ(transfer_after_applying({1}, {2}), (std::vector{timeout_now_to(c)}));
+  EXPECT_EQ(transfer_after_applying({2}, {1}), (std::vector{timeout_now_to(b)}));
+  EXPECT_EQ(transfer_after_applying({}, {1}), (std::vector{timeout_now_to(b)})) << "b runs Go";
+}
+
+TEST(Transfer, WaitsUntilTheWholeLogIsCommitted) {
+  Consensus server = test::server({.configuration = voters({a, b, c, d})});
+  const std::vector<Sent> sent = elect(server);
+  server.step(late(), TransferRequested{.id = {7}, .to = b});
+  server.step(late(), acknowledged(b, sent[0]));
+  EXPECT_TRUE(timeout_nows(server.take_effects()).empty());
+  server.step(late(), acknowledged(c, sent[1]));
+  EXPECT_EQ(timeout_nows(server.take_effects()), (std::vector{timeout_now_to(b)}));
+}
+
 // A server that is down may have the greatest match index of all.
 TEST(Transfer, WithoutATargetPrefersAServerThatAnsweredLately) {
   Consensus server = test::server({});

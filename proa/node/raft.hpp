@@ -143,7 +143,7 @@ class Raft {
   Future<LogIndex> add_nonvoter(Server server, LogIndex based_on);     ///< a voter keeps its vote
   Future<LogIndex> demote_voter(ServerId server, LogIndex based_on);   ///< as add_voter
   Future<LogIndex> remove_server(ServerId server, LogIndex based_on);  ///< as add_voter
-  /// Transfers leadership to `to` (thesis §3.10), or to the voter with the longest matching log of
+  /// Transfers leadership to `to` (thesis §3.10), or to the voter that has applied most of
   /// those that answered lately. Proposals are refused meanwhile. Completes when this server no
   /// longer leads. Errors: not_leader, invalid_config, busy, leadership_transfer_in_progress
   /// (nothing happened); deadline, peer_unreachable, shutdown (the target may still be elected;
