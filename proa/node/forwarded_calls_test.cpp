@@ -64,6 +64,19 @@ struct LeaderOfForwardedCalls : SimulatedServers {
 INSTANTIATE_TEST_SUITE_P(LanesInlineAndNot, LeaderOfForwardedCalls,
                          ::testing::Range<std::uint64_t>(1, 4));
 
+TEST_P(LeaderOfForwardedCalls, TellsAFollowerThatItsAddVoterWasTakenBack) {
+  const std::size_t leader = wait_for_leader();
+  const std::size_t asking = follower(leader);
+  cluster->crash(3 - leader - asking, testing::Crash::process);
+  run_for(1s);
+  const Server absent{.id = {"absent"}, .address = {"absent:1"}};
+  const auto added = watch(raft(asking).add_voter(absent, {}));
+  run_for(5s);
+  ASSERT_TRUE(await(raft(leader).remove_server(absent.id, {})));
+  ASSERT_TRUE(run_until([&] { return added->has_value(); }));
+  EXPECT_EQ((*added)->error().code, Errc::configuration_changed);
+}
+
 TEST_P(LeaderOfForwardedCalls, RefusesMalformedRequestsAndThoseOfOtherServers) {
   const std::size_t leader = wait_for_leader();
   Tool tool{*cluster, leader, GetParam()};
