@@ -171,7 +171,8 @@ std::optional<Waiter> CommandForwarder::settle(AllSent& all, std::uint64_t numbe
   Sent& sent = found.mapped();
   around_.turn.request_turn();
   if (why != nullptr && may_be_taken_later(*why)) {
-    pause(*why);
+    const bool is_of_earlier_leader = sent.leader != shared_leader_;
+    is_of_earlier_leader ? queue_.begin_attempt() : pause(*why);
     queue_.refused(std::move(sent.command));
     return std::nullopt;
   }

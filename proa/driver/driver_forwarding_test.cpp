@@ -62,6 +62,25 @@ TEST_F(DriverForwarding, ACommandFailsIfItsPlaceComesAfterACommitOfTheNextTerm) 
   EXPECT_EQ(answered(), "leadership_lost");
 }
 
+TEST_F(DriverForwarding, TheRefusalOfAnEarlierLeaderCausesNoPause) {
+  receive_append({{1}, {1}}, {}, {1});
+  settle();
+  propose();
+  settle();
+  Fn<void(Result<LogPosition>)> refuse = std::exchange(leader->placed, {});
+  runtime->loop().post([this] {
+    transport->events->on_request(
+        AppendEntriesRequest{
+            .term = {3}, .leader = {.id = {"c"}, .address = {"c"}}, .heartbeat = true},
+        [](const Result<Reply>&) {});
+  });
+  settle();
+  const Instant refused_at = scheduler.now();
+  runtime->loop().post([&] { refuse(refused(Errc::not_leader, "b has stepped down")); });
+  run_until([this] { return static_cast<bool>(leader->placed); });
+  EXPECT_LT(scheduler.now() - refused_at, kForwardPause);
+}
+
 // Otherwise a server of another cluster at the leader's address could answer its calls.
 TEST_F(DriverForwarding, AServerWithoutAnIdentityCallsInTheClusterOfItsLeader) {
   for (const std::uint64_t term : {3U, 2U}) {

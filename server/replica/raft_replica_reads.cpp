@@ -11,7 +11,9 @@ namespace proa::server {
 namespace {
 
 constexpr Duration kLeaderLimit = std::chrono::seconds{3};  // for the answer to one question
-constexpr Duration kRetryPause = std::chrono::milliseconds{20};
+/// A read waits a quarter of its age before it is repeated: a transfer takes only milliseconds.
+constexpr Duration kRetryPauseMin = std::chrono::milliseconds{1};
+constexpr Duration kRetryPauseMax = std::chrono::milliseconds{20};
 /// For Write::client of ExpireCommands: each has a number of its own, so none waits for others.
 constexpr std::uint64_t kFirstExpiryClient = std::uint64_t{1} << 63;
 
@@ -46,7 +48,9 @@ void RaftReplica::retry_read(PendingReads reads, Error why) {
   const bool takes_no_requests = why.code == Errc::unsupported_protocol;
   if (takes_no_requests) why.code = Errc::peer_unreachable;
   const bool ends = !may_wait() || takes_no_requests || why.code == Errc::unsupported_by_leader;
-  const Instant next = runtime.now() + (ends ? Duration{} : kRetryPause);
+  const Duration age = kLeaderWait - (reads.deadline - runtime.now());
+  const Duration pause = std::clamp<Duration>(age / 4, kRetryPauseMin, kRetryPauseMax);
+  const Instant next = runtime.now() + (ends ? Duration{} : pause);
   runtime.start_timer(
       next, [weak = weak_from_this(), reads = std::move(reads), why, ends, next]() mutable {
         const auto self = weak.lock();
@@ -62,7 +66,7 @@ void RaftReplica::read_once_applied(LogIndex index, WallTime now, PendingReads r
   // fails, the read only waits longer.
   if (raft().status().commit_index < index)
     raft().read_index().then([](const Result<LogIndex>&) {});
-  const Duration left = std::max(reads.deadline - parts_.runtime->now(), kRetryPause);
+  const Duration left = std::max(reads.deadline - parts_.runtime->now(), kRetryPauseMax);
   raft().wait_applied(index).within(left).then(
       [weak = weak_from_this(), now, reads = std::move(reads)](Result<LogIndex> applied) mutable {
         const auto self = weak.lock();
