@@ -102,6 +102,20 @@ TEST_F(DriverSnapshots, AreDueByBytesWithoutAWaitForTheInterval) {
   EXPECT_LT(left.size(), 20U) << "although trailing_logs is 10240";
 }
 
+TEST_F(DriverSnapshots, AreNotDueAgainForTheEntriesOfTheOneBeingWritten) {
+  become_leader();
+  for (int written = 0; written < 20; ++written)
+    commit_one();
+  ReloadableConfig config;
+  config.snapshot_threshold_bytes = 400;
+  reload(config);
+  runtime->block_lane_until(Lane::snapshot, scheduler.now() + 100ms);
+  commit_one();  // begins the snapshot
+  commit_one();
+  run_for(200ms);
+  EXPECT_EQ(listener->view.snapshot.index, LogIndex{22});
+}
+
 TEST_F(DriverSnapshots, FreeSegmentsThatArePreparedInSteps) {
   become_leader();
   commit_one();

@@ -241,6 +241,7 @@ void SnapshotTaker::on_written(const Job& job) {
   around_.applier.resume();  // write_to may have written nothing
   if (!job.written) return finish(fail(job.written.error()));
   replaces_ = false;  // requests that came meanwhile were about older snapshots
+  due_ = job.meta.last.index < too_old();  // so were the checks of the log's size
   log(*parts_.logger, LogLevel::info,
       "snapshot " + job.meta.id + " is stored, " + std::to_string(job.meta.size) +
           " bytes of state up to " + to_string(job.meta.last));
