@@ -82,6 +82,7 @@ void ClientConnection::end_once_delivered(Instant written_at) {
 void ClientConnection::close() {
   stream_.close();
   session_.server->client_bytes -= std::exchange(counted_bytes_, 0);
+  session_.server->open_writes->remove(std::exchange(open_writes_, {}));
   closed_ = {};
 }
 

@@ -86,6 +86,24 @@ bool ClientConnection::has_room() const {
          outbox_.bytes() + replies_.reply_bytes() < options.unsent_bytes_max;
 }
 
+bool ClientConnection::may_need_log(const CommandSpec& command) const {
+  if (session_.transaction) return command.name == "exec";
+  return std::holds_alternative<DataCommand>(command.run) &&
+         (command.writes || in_flight(Route::write) > 0);
+}
+
+bool ClientConnection::wait_for_share() {
+  if (!std::exchange(awaits_share_, true)) {
+    session_.server->open_writes->wait([weak = weak_from_this()] {
+      const auto self = weak.lock();
+      if (self == nullptr || !self->stream_.is_open()) return;
+      self->awaits_share_ = false;
+      self->handle_requests();
+    });
+  }
+  return wait_for(Wait::other_writes);
+}
+
 bool ClientConnection::wait_for(Wait what) {
   wait_ = what;
   return false;
@@ -95,6 +113,7 @@ bool ClientConnection::wait_is_over() const {
   if (!has_room()) return false;
   switch (wait_) {
     case Wait::nothing:
+    case Wait::other_writes:
       return false;
     case Wait::room:
       return true;
@@ -211,6 +230,7 @@ bool ClientConnection::is_paused(const CommandSpec& command) const {
 
 bool ClientConnection::run(const CommandSpec& command, Arguments arguments) {
   if (command.runs_alone && unanswered() > 0) return wait_for(Wait::replies);
+  if (!session_.server->open_writes->may_add() && may_need_log(command)) return wait_for_share();
   runs_alone_ = command.runs_alone;
   if (const auto* const control = std::get_if<TransactionControl>(&command.run)) {
     return control_transaction(*control, arguments);
@@ -270,6 +290,8 @@ bool ClientConnection::add_to_batch(DataRequest request) {
 void ClientConnection::add_write(const SharedBytes& entry, Route route, ExpectedReply expected) {
   // The entry has the value of a compressed dump.
   expected.request_bytes = std::max(expected.request_bytes, entry.size());
+  open_writes_ += {1, expected.request_bytes};
+  session_.server->open_writes->add({1, expected.request_bytes});
   writes_.push_back(
       {.command = entry, .done = await_reply(route, std::move(expected)), .client = session_.id});
 }
@@ -346,6 +368,10 @@ void ClientConnection::on_reply(std::uint64_t number, Route route, Result<kv::Re
   if (route == Route::logged_read) answer = reply_to_query(std::move(answer));
   if (std::holds_alternative<kv::Refusal>(answer)) ++session_.server->counters.error_replies;
   ExpectedReply& expected = replies_.at(number);
+  if (route == Route::write || route == Route::logged_read) {
+    open_writes_ -= {1, expected.request_bytes};
+    session_.server->open_writes->remove({1, expected.request_bytes});
+  }
   replies_.count(expected, answer);
   if (expected.transaction != nullptr) {
     reply_to_transaction(expected, answer);

@@ -20,7 +20,7 @@ namespace proa::server {
 /// ordered by the log, and a pipeline that mixes both goes to the replica as one batch. Other reads
 /// need no entry of the log; they wait until those in the log are answered, and a write waits until
 /// they are. Reads that arrive while the replica has a batch of reads form the next batch. The
-/// limits of RedisServerOptions stop it from handling more requests.
+/// limits of RedisServerOptions and OpenWrites stop it from handling more requests.
 /// After malformed bytes the connection is closed, once the requests before them are answered. So
 /// it is when the client has closed it, or only its sending half: what has arrived is carried out.
 /// Threads: the loop.
@@ -46,7 +46,9 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::size_t memory() const;
   std::size_t unanswered() const;
   /// A request is unanswered, and not because the client has to read first.
-  bool awaits_answer() const { return unanswered() > (reads_await_room_ ? reads_.size() : 0); }
+  bool awaits_answer() const {
+    return awaits_share_ || unanswered() > (reads_await_room_ ? reads_.size() : 0);
+  }
   bool is_finishing() const { return is_finishing_; }
   /// A request waits for the end of CLIENT PAUSE.
   bool awaits_pause_end() const { return wait_ == Wait::pause; }
@@ -60,7 +62,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
     server  ///< by this server, but later
   };
   /// What the next request waits for.
-  enum class Wait : std::uint8_t { nothing, room, reads, replies, pause };
+  enum class Wait : std::uint8_t { nothing, room, reads, replies, pause, other_writes };
 
   // Each `bool` function below returns false if the request has to wait; it is then handled again.
   void await_bytes();
@@ -72,6 +74,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool wait_for(Wait what);
   bool wait_is_over() const;
   bool has_room() const;
+  bool may_need_log(const CommandSpec& command) const;
+  bool wait_for_share();
   bool stores_requests() const;  ///< receives bytes also without room to handle them
   bool is_paused(const CommandSpec& command) const;
   std::string refusal_of(const CommandSpec& command) const;
@@ -144,6 +148,9 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool awaits_delivery_ = false;     ///< see end_once_delivered()
   std::size_t discarded_bytes_ = 0;  ///< input since finish()
   Instant sends_until_ = {};         ///< more of a long pipeline is expected until then
+
+  OpenWrites::Amount open_writes_ = {};  ///< part of ServerContext::open_writes
+  bool awaits_share_ = false;            ///< in OpenWrites
 };
 
 }  // namespace proa::server

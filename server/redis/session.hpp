@@ -10,6 +10,7 @@
 #include "proa/base/logger.hpp"
 #include "proa/port/runtime.hpp"
 #include "server/redis/large_replies.hpp"
+#include "server/redis/open_writes.hpp"
 #include "server/redis/redis_server_options.hpp"
 #include "server/redis/reply_writer.hpp"
 #include "server/replica/replica.hpp"
@@ -51,6 +52,7 @@ struct ServerContext {
   ClientPause pause = {};
   SavedSnapshots saves = {};
   std::shared_ptr<LargeReplies> large_replies = std::make_shared<LargeReplies>(runtime);
+  std::shared_ptr<OpenWrites> open_writes = std::make_shared<OpenWrites>(runtime);
 
   std::uint64_t client_bytes = 0;  ///< sum of ClientConnection::memory()
 

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <utility>
+
+#include "proa/base/fn.hpp"
+#include "proa/port/runtime.hpp"
+
+namespace proa::server {
+
+/// Limits the unanswered writes of all connections, so that Raft need not refuse any and a follower
+/// keeps up with its own clients. Beyond the limit the connections add their writes in turn, a
+/// share each. Their further requests wait in the sockets. Threads: the loop.
+class OpenWrites : public std::enable_shared_from_this<OpenWrites> {
+ public:
+  struct Amount {
+    std::size_t writes = 0;
+    std::size_t bytes = 0;
+
+    bool is_below(Amount limit) const { return writes < limit.writes && bytes < limit.bytes; }
+    void operator+=(Amount more) { *this = {writes + more.writes, bytes + more.bytes}; }
+    void operator-=(Amount less) { *this = {writes - less.writes, bytes - less.bytes}; }
+  };
+
+  /// A quarter of the leader's inbox, which also takes the writes that followers forward.
+  static constexpr std::size_t kWritesMax = 16384;
+  static constexpr std::size_t kBytesMax = std::size_t{64} << 20;
+  static constexpr std::size_t kWritesPerShare = 128;
+  static constexpr std::size_t kBytesPerShare = std::size_t{64} << 10;
+
+  explicit OpenWrites(std::shared_ptr<Runtime> runtime) : runtime_(std::move(runtime)) {}
+
+  bool may_add() const { return has_room() && (waiting_.empty() || open_.is_below(share_end_)); }
+  /// After a refusal, once for a connection: `resume` runs when may_add() is true for it.
+  void wait(Fn<void()> resume) { waiting_.push_back(std::move(resume)); }
+  void add(Amount begun) { open_ += begun; }
+  void remove(Amount answered);
+
+ private:
+  bool has_room() const { return open_.is_below({kWritesMax, kBytesMax}); }
+  void resume_waiting();
+
+  std::shared_ptr<Runtime> runtime_;
+  std::deque<Fn<void()>> waiting_ = {};
+  Amount open_ = {};
+  Amount share_end_ = {};  ///< of the connection that is being resumed
+  bool will_resume_ = false;
+};
+
+}  // namespace proa::server
