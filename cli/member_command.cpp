@@ -124,6 +124,7 @@ const Server* earlier_at(const ClusterView& view, const Server& added) {
 /// lost. Tries again if the configuration has changed meanwhile: a server that waits to be
 /// added also asks for it by itself.
 Exit add_server(const ClusterOptions& options, AdminClient& client, const Server& server) {
+  bool has_waited = false;  // as a nonvoter that catches up
   for (int attempt = 0;; ++attempt) {
     const auto view = look_at_cluster(client);
     if (!view) return report(view.error());
@@ -131,6 +132,10 @@ Exit add_server(const ClusterOptions& options, AdminClient& client, const Server
                                           [](const MemberView& at) { return at.server.id; });
     if (member != view->members.end() && member->server == server && !view->is_changing) {
       return print_done_before(options, *view, "added", server);
+    }
+    if (has_waited && member == view->members.end()) {
+      return report(Exit::failed, server.id.value + " was removed before it had caught up",
+                    "to add it all the same, repeat the command");
     }
     const Server* const earlier = earlier_at(*view, server);
     if (earlier != nullptr && earlier->suffrage == Suffrage::voter) {
@@ -142,6 +147,7 @@ Exit add_server(const ClusterOptions& options, AdminClient& client, const Server
             ? client.call_leader(CallKind::remove, body_of(view->configuration_index, earlier->id))
             : client.call_leader(CallKind::add, body_of(view->configuration_index, server));
     const bool has_changed = !answer && answer.error().code == Errc::configuration_changed;
+    has_waited = has_waited || (has_changed && answer.error().outcome == Outcome::unknown);
     if (has_changed && attempt < kChangesSeenMax) continue;
     if (!answer || earlier == nullptr) return print_change(options, "added", server, answer);
     if (!options.json) print_change(options, "removed", *earlier, answer);

@@ -4,6 +4,7 @@
     membership_test.py PROGRAM [unittest arguments]
 """
 
+import concurrent.futures
 import contextlib
 import json
 import resource
@@ -21,7 +22,7 @@ from typing import Any
 from servers import WAIT, Client, Cluster, Process, RedisError, free_ports
 
 PROGRAM = ""
-OK = 0
+OK, FAILED = 0, 1
 
 
 class MembershipTest(unittest.TestCase):
@@ -130,21 +131,40 @@ class NarrowLink:
 
 
 class Joining(MembershipTest):
+    def start_n2_that_never_catches_up(self, cluster: Cluster) -> NarrowLink:
+        self.until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
+        cluster.client("n1").pipeline([("INCR", "n")] * 1100)  # a lag of 1024 counts as caught up
+        behind = free_ports(1)[0]
+        link = NarrowLink(cluster.member("n2").peers, behind, bytes_max=256 << 10)
+        self.addCleanup(link.close)
+        keeps_its_leader = ("--heartbeat", "30s", "--election", "30s")
+        cluster.start("n2", "--peer-listen", f"127.0.0.1:{behind}", *keeps_its_leader)
+        return link
+
     def test_a_server_that_is_removed_before_it_has_caught_up_stays_out(self) -> None:
         cluster = self.cluster(size=2)
         joining = cluster.members.pop()
         cluster.start_all()
-        self.until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
-        cluster.client("n1").pipeline([("INCR", "n")] * 1100)  # a lag of 1024 counts as caught up
         cluster.members.append(joining)
-        behind = free_ports(1)[0]
-        link = NarrowLink(joining.peers, behind, bytes_max=256 << 10)  # n2 never gets that entry
-        self.addCleanup(link.close)
-        keeps_its_leader = ("--heartbeat", "30s", "--election", "30s")
-        server = cluster.start("n2", "--peer-listen", f"127.0.0.1:{behind}", *keeps_its_leader)
-        self.assertTrue(link.cut.wait(WAIT))
+        self.assertTrue(self.start_n2_that_never_catches_up(cluster).cut.wait(WAIT))
         self.change(cluster, "remove", self.id_of(cluster, "n2"))
-        server.wait_line("was removed from the cluster")
+        cluster.running["n2"].wait_line("was removed from the cluster")
+        self.assertEqual(sorted(self.members(cluster)), ["n1"])
+
+    def test_a_waiting_member_add_does_not_undo_a_removal(self) -> None:
+        cluster = self.with_a_key(size=2)
+        whole_id = self.id_of(cluster, "n2")
+        self.change(cluster, "remove", whole_id)
+        cluster.running["n2"].wait_line("was removed from the cluster")
+        self.assertEqual(cluster.stop("n2"), OK)
+        link = self.start_n2_that_never_catches_up(cluster)
+        cluster.running["n2"].wait_line("ready")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            added = pool.submit(cluster.run, "member", "add", f"127.0.0.1:{cluster.member('n2').peers}")
+            self.assertTrue(link.cut.wait(WAIT))
+            self.change(cluster, "remove", whole_id)
+        self.assertEqual(added.result().returncode, FAILED, added.result().stderr)
+        self.assertIn("was removed before it had caught up", added.result().stderr)
         self.assertEqual(sorted(self.members(cluster)), ["n1"])
 
 
