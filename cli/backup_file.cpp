@@ -61,14 +61,23 @@ BackupWriter::~BackupWriter() {
 
 Result<void> BackupWriter::write(ByteView bytes) {
   crc_ = crc32c(bytes, crc_);
-  if (std::fwrite(bytes.data(), 1, bytes.size(), file_.get()) == bytes.size()) return {};
+  if (std::fwrite(bytes.data(), 1, bytes.size(), file_.get()) != bytes.size())
+    return failed("write", unfinished(path_));
+  // One sync of a large file would hold up the log of a server on the same disk.
+  constexpr std::size_t kUnsyncedBytesMax = std::size_t{8} << 20;
+  unsynced_bytes_ += bytes.size();
+  return unsynced_bytes_ < kUnsyncedBytesMax ? Result<void>{} : sync();
+}
+
+Result<void> BackupWriter::sync() {
+  unsynced_bytes_ = 0;
+  if (std::fflush(file_.get()) == 0 && ::fsync(::fileno(file_.get())) == 0) return {};
   return failed("write", unfinished(path_));
 }
 
 Result<void> BackupWriter::finish() {
   PROA_TRY(write(view_of(footer(crc_))));
-  const bool durable = std::fflush(file_.get()) == 0 && ::fsync(::fileno(file_.get())) == 0;
-  if (!durable) return failed("write", unfinished(path_));
+  PROA_TRY(sync());
   if (std::rename(unfinished(path_).c_str(), path_.c_str()) != 0) return failed("create", path_);
   file_.reset();
   const std::string directory = std::filesystem::absolute(path_).parent_path();

@@ -34,10 +34,12 @@ class BackupWriter {
 
  private:
   BackupWriter() = default;
+  Result<void> sync();
 
   std::string path_ = {};
   std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{nullptr, &std::fclose};
   std::uint32_t crc_ = 0;
+  std::size_t unsynced_bytes_ = 0;
 };
 
 /// Reads a backup. Threads: one.
