@@ -1,6 +1,7 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <boost/json.hpp>
 #include <cstdio>
 
 #include "cli/backup_file.hpp"
@@ -10,6 +11,7 @@
 namespace proa::cli {
 namespace {
 
+namespace json = boost::json;
 using namespace std::chrono_literals;
 using server::CallKind;
 
@@ -104,11 +106,17 @@ std::string text_of(const BackupMeta& meta) {
   return grouped(meta.bytes) + " bytes, everything up to index " + to_string(meta.last.index);
 }
 
+std::string json_of(std::string_view done, const std::string& path, const BackupMeta& meta) {
+  return json::serialize(json::object{
+      {"done", done}, {"file", path}, {"bytes", meta.bytes}, {"index", meta.last.index.value}});
+}
+
 Exit run_backup(const ClusterOptions& options, const std::string& path) {
   return with_cluster(options, [&](AdminClient& client, const ClusterView&) {
     const auto done = back_up(client, path);
     if (!done) return report(done.error());
-    line("wrote " + path + ": " + text_of(*done) + "; read back and verified");
+    line(options.json ? json_of("backup", path, *done)
+                      : "wrote " + path + ": " + text_of(*done) + "; read back and verified");
     return Exit::ok;
   });
 }
@@ -120,8 +128,10 @@ Exit run_restore(const ClusterOptions& options, const std::string& path, bool ye
     std::string names;
     for (const MemberView& member : view.members)
       names += (names.empty() ? "" : ", ") + member.server.id.value;
-    line("backup   " + path + ": " + text_of(file->meta()) + "\ncluster  " + names +
-         "\n\nThis replaces all data of the cluster with the backup.");
+    if (!yes || !options.json) {
+      line("backup   " + path + ": " + text_of(file->meta()) + "\ncluster  " + names +
+           "\n\nThis replaces all data of the cluster with the backup.");
+    }
     if (!yes && !asks_for_yes()) {
       return report(Exit::refused, "not confirmed; nothing was changed",
                     "scripts confirm with --yes");
@@ -133,7 +143,7 @@ Exit run_restore(const ClusterOptions& options, const std::string& path, bool ye
     if (!done)
       return report_change(done.error(),
                            "keep clients away, start every server, then run proa restore again");
-    line("restored");
+    line(options.json ? json_of("restored", path, file->meta()) : "restored");
     return Exit::ok;
   });
 }
@@ -144,13 +154,17 @@ Exit run_snapshot(const ClusterOptions& options, const std::string& name) {
     if (!chosen && name.empty()) return report(chosen.error(), Exit::no_leader);
     if (!chosen) return report_not_found(chosen.error());
     const auto answer = client.call(chosen->address, CallKind::snapshot, {}, kSnapshotLimit);
+    const std::string& id = chosen->id.value;
     if (!answer && answer.error().code == Errc::nothing_new_to_snapshot) {
-      line("the newest snapshot of " + chosen->id.value + " has everything");
+      line(options.json ? json::serialize(json::object{{"done", "nothing new"}, {"id", id}})
+                        : "the newest snapshot of " + id + " has everything");
       return Exit::ok;
     }
     if (!answer) return report(answer.error());
-    line(chosen->id.value + " has a snapshot up to index " +
-         std::to_string(CallReader{*answer}.u64()));
+    const std::uint64_t index = CallReader{*answer}.u64();
+    line(options.json
+             ? json::serialize(json::object{{"done", "snapshot"}, {"id", id}, {"index", index}})
+             : id + " has a snapshot up to index " + std::to_string(index));
     return Exit::ok;
   });
 }

@@ -70,6 +70,22 @@ class UnreadableBackup(CommandTest):
         self.assertEqual(cluster.client("n1")("GET", "k"), "v")
 
 
+class Json(CommandTest):
+    def test_backup_restore_and_snapshot_print_one_object(self) -> None:
+        cluster = self.cluster(size=1)
+        cluster.start_all()
+        cluster.wait_leader()
+        self.assertEqual(cluster.client("n1")("SET", "k", "v"), "OK")
+        snapshot = json.loads(cluster.run("snapshot", "--json").stdout)
+        self.assertEqual((snapshot["done"], snapshot["id"]), ("snapshot", members(cluster)["n1"]["id"]))
+        file = str(self.directory / "backup")
+        backup = json.loads(cluster.run("backup", file, "--json").stdout)
+        self.assertEqual((backup["done"], backup["file"]), ("backup", file))
+        self.assertEqual(backup["index"], snapshot["index"])
+        restored = json.loads(cluster.run("restore", file, "--yes", "--json").stdout)
+        self.assertEqual(restored, backup | {"done": "restored"})
+
+
 def members(cluster: Cluster) -> dict[str, dict[str, str]]:
     """The members by their names."""
     listed = json.loads(cluster.run("member", "list", "--json").stdout)["members"]
