@@ -6,7 +6,7 @@ namespace proa::server {
 namespace {
 
 constexpr std::uint64_t kEntriesMin = 200'000;
-/// The shortest entries then take about a quarter of the size of the data.
+/// Snapshots then write at most this much for each entry of the log.
 constexpr std::uint64_t kDataBytesPerEntry = 512;
 constexpr std::uint64_t kLogBytesMin = std::uint64_t{1} << 30;
 constexpr std::uint64_t kLogBytesPerDataByte = 4;
