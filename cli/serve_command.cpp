@@ -96,7 +96,12 @@ class ServeCommand {
     });
     if (!started) return end(report_stop(started.error()));
     line("ready");
-    tell("READY=1");
+    // `systemctl restart` returns then, and the operator may stop the next server.
+    process_.when_caught_up([this, context = context_] {
+      post(*context, [this] {
+        if (!is_stopping_) tell("READY=1");
+      });
+    });
   }
 
   void tell(std::string_view state) {
@@ -176,7 +181,10 @@ Exit serve(const server::Settings& settings) {
   auto process = server::ServerProcess::open(settings, *logger);
   if (!process) return report_stop(process.error());
   line((*process)->banner());
-  return ServeCommand{settings, **process, **logger}.run();
+  const Exit exit = ServeCommand{settings, **process, **logger}.run();
+  // The program ends. Freeing the keys would take most of a second for each million.
+  [[maybe_unused]] static const auto* volatile never_freed = new auto((*process)->store());
+  return exit;
 }
 
 server::Values environment() {

@@ -25,6 +25,7 @@ constexpr std::size_t kRefusedMax = 32;
 constexpr std::size_t kAcceptsPerTurnMax = 256;  ///< of clients
 /// More than all of these: a long log needs one file for each segment.
 constexpr rlim_t kFilesWanted = 65'536;
+constexpr Duration kCatchUpLimit = std::chrono::minutes{10};
 constexpr Duration kSizeCheckPause = std::chrono::seconds{2};
 
 /// How many clients fit into the limit on open files, which is raised towards kFilesWanted.
@@ -228,8 +229,9 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   const Storage& storage = data_->storage();
   disk_bytes_ = storage.logs->disk_bytes();
   const auto on_failure = std::make_shared<Fn<void(Error)>>(std::move(failed));
-  store_ = std::make_shared<kv::Store>([runtime = runtime_, on_failure](Error why) {
-    runtime->loop().post([on_failure, why = std::move(why)] { (*on_failure)(why); });
+  store_ = std::make_shared<kv::Store>([weak = std::weak_ptr{runtime_}, on_failure](Error why) {
+    if (const auto runtime = weak.lock())
+      runtime->loop().post([on_failure, why = std::move(why)] { (*on_failure)(why); });
   });
   const std::shared_ptr<CallPort> calls = calls_->port();
   auto transport = std::make_shared<NetTransport>(
@@ -262,6 +264,12 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   if (http_ == nullptr) return {};
   http_->run(*raft_, config.local_id, calls_to_members());
   return {};
+}
+
+void ServerProcess::when_caught_up(Fn<void()> done) {
+  raft_->read_index()
+      .within(kCatchUpLimit)
+      .then([done = std::move(done)](const Result<LogIndex>&) mutable { done(); });
 }
 
 void ServerProcess::follow_data_size() {

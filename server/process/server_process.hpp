@@ -41,11 +41,15 @@ class ServerProcess {
   /// itself, usually after a disk error, and if the store meets a command of a newer version. Then
   /// call stop().
   Result<void> run(Fn<void(Error)> failed);
+  /// After run(): `done` runs on the loop once this server has applied what the cluster has
+  /// committed, or has found no leader within kLeaderWait, and after ten minutes at the latest.
+  void when_caught_up(Fn<void()> done);
   /// Answers open commands and hands leadership over. Then `stopped` runs, on the loop. Clients
   /// that do not read their answers within `clients_limit` lose them.
   void stop(Duration clients_limit, Fn<void()> stopped);
 
   std::string banner() const;  ///< version, id, addresses and data directory, for people
+  std::shared_ptr<const kv::Store> store() const { return store_; }  ///< nullptr before run()
 
  private:
   ServerProcess(const Settings& settings, std::shared_ptr<Logger> logger);
