@@ -18,7 +18,7 @@ enum class Errc : std::uint8_t {
   leadership_transfer_in_progress,
   busy,
   cannot_bootstrap,
-  configuration_changed,
+  configuration_changed,  ///< Outcome::unknown if it ends a waiting add_voter
   nothing_new_to_snapshot,
   invalid_config,
   command_too_large,
@@ -27,8 +27,7 @@ enum class Errc : std::uint8_t {
   leadership_lost,
   shutdown,
   deadline,
-  // No effect: a restored snapshot replaced the state before the command was applied.
-  aborted_by_restore,
+  aborted_by_restore,  ///< a restored snapshot replaced the state before the command was applied
   log_not_found,
   snapshot_not_found,
   io_error,

@@ -19,7 +19,7 @@ class ResponseCodec;  // proa/port/response_codec.hpp
 /// The part of Config that Raft::reload changes in a running node.
 struct ReloadableConfig {
   std::uint64_t trailing_logs = 10240;  ///< entries kept in the log after a snapshot; may be 0
-  /// Time between two checks whether a snapshot is due, at least 5 ms.
+  /// At least 5 ms. The check whether a snapshot is due comes after one to two times this time.
   Duration snapshot_interval = std::chrono::seconds{120};
   std::uint64_t snapshot_threshold = 8192;  ///< a snapshot is due after so many entries; may be 0
   /// At least 5 ms. For so long after it has heard a leader, a server also refuses its vote.
@@ -40,8 +40,8 @@ struct Config : ReloadableConfig {
   int protocol_version = 3;  ///< must be 3; messages of older versions are still decoded
   ServerId local_id = {};    ///< must not be empty
 
-  /// Time between two AppendEntries to an idle follower, at least 1 ms. They carry the commit
-  /// index, so a follower may apply an entry this much later than the leader.
+  /// At least 1 ms. An idle follower gets AppendEntries after one to two times this time. They
+  /// carry the commit index, so a follower may apply an entry that much later than the leader.
   Duration commit_timeout = std::chrono::milliseconds{50};
   /// A leader that hears from no majority for so long steps down; 5 ms .. heartbeat_timeout.
   /// An idle leader sends something after twice commit_timeout or a fifth of heartbeat_timeout,
@@ -62,14 +62,14 @@ struct Config : ReloadableConfig {
   /// taking proposals from the queue while this many of its entries are not applied on this server,
   /// or entries of inbox_bytes_max are not durable here: a majority may be faster than its own disk
   /// or state machine. So the entries that it has taken use at most about twice the limits, besides
-  /// the proposals that wait.
+  /// the proposals that wait. The queue also takes so many reads of each kind.
   std::size_t inbox_requests_max = 65536;
   std::size_t inbox_bytes_max = std::size_t{256} << 20;
   /// Beyond it: Errc::command_too_large, also if inbox_bytes_max or the transport allows less. A
-  /// follower forwards at most 64 MiB.
+  /// follower forwards at most 64 MiB. 1 .. 256 MiB.
   std::size_t command_bytes_max = std::size_t{64} << 20;
   std::size_t tail_cache_bytes_max = std::size_t{16} << 20;  ///< durable entries still needed
-  std::size_t apply_entries_max = 1024;                      ///< entries per call of Fsm::apply
+  std::size_t apply_entries_max = 1024;                      ///< per Fsm::apply, 1 .. 65536
 
   std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();

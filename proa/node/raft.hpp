@@ -45,7 +45,8 @@ namespace driver {
 class Probe;
 }
 
-/// One server of a cluster (paper §5). Threads: any, but not from inside an Fsm.
+/// One server of a cluster (paper §5). The methods name their usual errors; docs/embedding.md has
+/// all of them. Threads: any, but not from inside an Fsm.
 class Raft {
  public:
   /// As NewRaft of hashicorp/raft: opens the stores, restores the state from disk, and starts the
@@ -76,8 +77,8 @@ class Raft {
   /// leadership_transfer_in_progress (nothing happened); leadership_lost, shutdown (see outcome).
   Future<Applied> apply(SharedBytes command);
   Future<Applied> apply(CommandWithExtensions command);
-  /// Applies several commands with one wake of the loop and one append. Commands for which the
-  /// inbox has no room fail with busy.
+  /// Applies several commands in order, with one wake of the loop. They may take several rounds,
+  /// and each succeeds or fails alone. Commands for which the inbox has no room fail with busy.
   std::vector<Future<Applied>> apply_all(std::span<const SharedBytes> commands);
   /// A template, so that apply_all({first, last}) still means the one above.
   template <std::same_as<CommandWithExtensions> C>
@@ -136,9 +137,8 @@ class Raft {
   /// gets its vote at once if a majority answers without it. If the leader changes meanwhile, call
   /// add_voter again. `based_on` is the index of the configuration that this change assumes; 0:
   /// the latest.
-  /// Errors: not_leader, configuration_changed, invalid_config, busy,
-  /// leadership_transfer_in_progress (nothing happened); leadership_lost, shutdown (see
-  /// Error::outcome).
+  /// Errors: not_leader, invalid_config, busy, leadership_transfer_in_progress (nothing happened);
+  /// configuration_changed, leadership_lost, shutdown (see Error::outcome).
   Future<LogIndex> add_voter(Server server, LogIndex based_on);        ///< or changes its address
   Future<LogIndex> add_nonvoter(Server server, LogIndex based_on);     ///< a voter keeps its vote
   Future<LogIndex> demote_voter(ServerId server, LogIndex based_on);   ///< as add_voter

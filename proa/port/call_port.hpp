@@ -33,7 +33,7 @@ class CallPort {
   /// Calls `respond` exactly once, inside this call or later.
   using Handler = Fn<void(SharedBytes body, Respond respond)>;
   virtual ~CallPort() = default;
-  /// Sets or replaces the handler of a kind.
+  /// Sets or replaces the handler of a kind. Raft uses the kinds 32 and 64 to 67.
   virtual void on(std::uint8_t kind, Handler handler) = 0;
   virtual std::unique_ptr<CallPeer> connect(const ServerAddress& to) = 0;
   /// The same for one certain server: another one that answers at its address gets no calls, and

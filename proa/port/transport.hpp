@@ -71,7 +71,7 @@ class Transport {
   /// The largest command that other servers with the same settings take. Any thread.
   virtual std::size_t command_bytes_max() const { return SIZE_MAX; }
   /// Carries the calls that a follower forwards to its leader. Called before start(), if
-  /// Config::forward_to_leader is set. nullptr: this transport cannot.
+  /// Config::forward_to_leader or Config::published is set. nullptr: this transport cannot.
   virtual std::shared_ptr<CallPort> calls() { return nullptr; }
 };
 
