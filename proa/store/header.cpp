@@ -52,6 +52,8 @@ HeaderState check_header(ByteView bytes, HeaderKind kind, std::uint32_t seed) {
   return beginning.format > kind.format ? HeaderState::newer : HeaderState::ok;
 }
 
+std::uint16_t format_of(ByteView bytes) { return beginning_of(bytes).format; }
+
 LittleEndianReader fields_of(ByteView bytes) {
   const std::size_t header_bytes = beginning_of(bytes).header_bytes;
   PROA_ASSERT(header_bytes >= kBeginning + kCrcBytes);

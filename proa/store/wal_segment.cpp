@@ -18,6 +18,7 @@ constexpr std::size_t kChunkBytes = std::size_t{1} << 20;
 struct HeaderCopy {
   HeaderState state = HeaderState::damaged;
   SegmentHeader header = {};
+  bool has_older_format = false;
 };
 
 Result<HeaderCopy> read_copy(const File& file, std::uint64_t offset) {
@@ -28,6 +29,7 @@ Result<HeaderCopy> read_copy(const File& file, std::uint64_t offset) {
   const auto header = decode_segment_header(bytes);
   if (!header) return HeaderCopy{};
   copy.header = *header;
+  copy.has_older_format = format_of(bytes) < kSegmentHeader.format;
   return copy;
 }
 
@@ -80,6 +82,7 @@ Result<FoundSegment> find_segment(FileSystem& files, const std::string& director
   if (!first_ok && !second_ok) return found;
   found.state = HeaderState::ok;
   found.segment->header = first_ok ? first.header : second.header;
+  found.has_older_format = first.has_older_format || second.has_older_format;
   if (!first_ok) found.damaged_copy = 0;
   if (!second_ok || (first_ok && !(first.header == second.header))) {
     found.damaged_copy = found.segment->header.block_bytes;

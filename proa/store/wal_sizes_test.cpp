@@ -1,5 +1,6 @@
 // Logs with larger blocks and segments than the minimum.
 
+#include "proa/base/checksum.hpp"
 #include "proa/store/detail/wal_damage_fixture_test.hpp"
 
 namespace proa {
@@ -52,6 +53,25 @@ TEST_F(WalSizes, StoresEntriesThatAreAlikeShort) {
   stop();
   start();
   EXPECT_EQ(log_->read({{1}, {300}}, SIZE_MAX).value(), entries);
+}
+
+// One copy may have the old format still, after a crash.
+TEST_F(WalSizes, RaisesTheFormatOfTheNewestSegmentBeforeItWritesShortEntries) {
+  start();
+  write(1, 3);
+  const std::vector<std::byte> raised = content(0);
+  std::vector<std::byte> older(raised.begin(), raised.begin() + store::kSegmentHeaderBytes);
+  older[4] = std::byte{1};
+  const ByteView checked = ByteView{older}.first(older.size() - 4);
+  std::ranges::copy(little_endian(crc32c(checked)), older.end() - 4);
+  for (const std::vector<std::uint64_t>& copies : {std::vector{kBlock}, {0}, {0, kBlock}}) {
+    stop();
+    for (const std::uint64_t offset : copies)
+      overwrite(0, offset, older);
+    start();
+    EXPECT_EQ(last(), LogIndex{3});
+    EXPECT_EQ(content(0), raised);
+  }
 }
 
 TEST_F(WalSizes, RefusesSegmentsOutOfRange) {

@@ -30,6 +30,8 @@ LittleEndianWriter begin_header(HeaderKind kind, std::uint16_t header_bytes);
 std::vector<std::byte> end_header(LittleEndianWriter writer, std::uint32_t seed = 0);
 /// Whether `bytes` begin with a valid header of this kind.
 HeaderState check_header(ByteView bytes, HeaderKind kind, std::uint32_t seed = 0);
+/// Requires check_header() == ok.
+std::uint16_t format_of(ByteView bytes);
 /// The fields between the first eight bytes and the CRC. Requires check_header() == ok.
 LittleEndianReader fields_of(ByteView bytes);
 

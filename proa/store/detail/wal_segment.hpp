@@ -30,7 +30,8 @@ struct FoundSegment {
   HeaderState state = HeaderState::damaged;  ///< of both copies of its header
   std::shared_ptr<Segment> segment = {};     ///< its header is set only if `state` is ok
   std::optional<std::uint64_t> damaged_copy =
-      {};  ///< offset of the damaged copy if the other is valid
+      {};                         ///< offset of the damaged copy if the other is valid
+  bool has_older_format = false;  ///< in a valid copy
 };
 Result<FoundSegment> find_segment(FileSystem& files, const std::string& directory,
                                   const std::string& name);
