@@ -1,6 +1,5 @@
 #include "proa/wire/short_entries.hpp"
 
-#include <algorithm>
 #include <array>
 #include <optional>
 
@@ -63,11 +62,9 @@ std::optional<Parts> parts_of(ByteView entry, LogIndex index) {
   return Parts{.before_data = entry.first(kBeforeData), .data = data, .after_index = rest};
 }
 
-std::optional<Parts> parts_of_small(const Entry& entry) {
-  if (entry.data_apart || !entry.tail.empty()) return std::nullopt;
-  std::optional<Parts> parts = parts_of(entry.head, entry.index);
-  if (parts && parts->data.size() >= kStringHeadMax + kDataApartMin) return std::nullopt;
-  return parts;
+std::optional<Parts> parts_of(const Entry& entry) {
+  const bool is_one_piece = !entry.data_apart && entry.tail.empty();
+  return is_one_piece ? parts_of(entry.head, entry.index) : std::nullopt;
 }
 
 bool are_alike(const Parts& a, const Parts& b) {
@@ -124,10 +121,14 @@ ShortenedEntries shorten(const EntryView& entries) {
   constexpr std::size_t kUsualPieces = 4;  // the log adds a header and zeros
   ShortenedEntries result;
   result.pieces.reserve(kUsualPieces);
+  if (entries.encoded_bytes() >= entries.size() * kDataApartMin) {
+    entries.for_each_piece([&](ByteView piece) { add(result, piece); });
+    return result;
+  }
   std::optional<Parts> pattern;
   std::byte* unused = nullptr;  // of result.strings
   entries.for_each([&](const Entry& entry) {
-    const std::optional<Parts> parts = parts_of_small(entry);
+    const std::optional<Parts> parts = parts_of(entry);
     if (!parts || !pattern || !are_alike(*parts, *pattern)) {
       pattern = parts;
       add(result, entry.head);
@@ -136,8 +137,7 @@ ShortenedEntries shorten(const EntryView& entries) {
       return;
     }
     if (unused == nullptr) {
-      result.strings = std::make_unique_for_overwrite<std::byte[]>(
-          std::min(entries.encoded_bytes(), entries.size() * (kStringHeadMax + kDataApartMin)));
+      result.strings = std::make_unique_for_overwrite<std::byte[]>(entries.encoded_bytes());
       unused = result.strings.get();
     }
     std::memcpy(unused, parts->data.data(), parts->data.size());

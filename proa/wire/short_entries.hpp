@@ -17,8 +17,8 @@ struct ShortenedEntries {
   std::unique_ptr<std::byte[]> strings = {};
 };
 
-/// The result is valid as long as `entries` are. Large payloads are not copied, so their entries
-/// stay whole.
+/// The result is valid as long as `entries` are. If their mean size is kDataApartMin or more, all
+/// stay whole: the copies would cost more than they save.
 ShortenedEntries shorten(const EntryView& entries);
 
 /// Returns exactly the encoded entries that shorten() was given; the first has the index `first`.

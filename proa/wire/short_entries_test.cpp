@@ -79,8 +79,7 @@ TEST(ShortEntries, AnEntryThatDiffersInMoreStaysWhole) {
       [](NewEntry& entry) { entry.appended_at.nanoseconds = 1; },
       [](NewEntry& entry) { entry.appended_at.zone_seconds = 3600; },
       [](NewEntry& entry) { entry.data = {}; },
-      [](NewEntry& entry) { entry.extensions = SharedBytes::copy_of(""); },
-      [](NewEntry& entry) { entry.data = SharedBytes::take(std::string(kDataApartMin, 'x')); }};
+      [](NewEntry& entry) { entry.extensions = SharedBytes::copy_of(""); }};
   for (std::size_t change = 0; change < changes.size(); ++change) {
     std::vector<NewEntry> plain = commands({1}, {"a", "b", "c"});
     changes[change](plain[1]);
@@ -101,12 +100,11 @@ TEST(ShortEntries, KeepsAFieldOfANewerVersion) {
   EXPECT_EQ(expanded(stored, {1}), bytes);
 }
 
-TEST(ShortEntries, WholeEntriesAreNotCopied) {
-  const EntryView entries = encode(commands({1}, {"a", "b"}));
-  const SharedBytes format_1 = SharedBytes::take(on_wire(entries));
-  EXPECT_EQ(expand(format_1, {1}).value().data(), format_1.data());
-  const EntryView large = encode(commands({1}, {std::string(kDataApartMin, 'x')}));
-  EXPECT_EQ(shorten(large).pieces.at(1).data(), large.front().data.data());
+TEST(ShortEntries, ALargeCommandIsNotCopiedForAFewSmallOnes) {
+  const EntryView entries = encode(commands({1}, {"a", "b", std::string(3 * kDataApartMin, 'x')}));
+  EXPECT_EQ(shorten(entries).pieces.at(1).data(), entries.back().data.data());
+  const SharedBytes stored = SharedBytes::take(in_log(entries));
+  EXPECT_EQ(expand(stored, {1}).value().data(), stored.data());
 }
 
 TEST(ShortEntries, RefusesAShortEntryWithoutAPattern) {
