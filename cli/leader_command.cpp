@@ -76,7 +76,7 @@ void add_leader(CLI::App& app, Run& run) {
   show->callback([&run, show_options] { run = [=] { return show_leader(*show_options); }; });
 
   CLI::App* const transfer = leader->add_subcommand(
-      "transfer", "Hand leadership over to NAME, or to the voter that has applied most.");
+      "transfer", "Hand leadership over to NAME, or to the voter with most of the log.");
   const auto options = add_cluster_options(*transfer);
   const auto name = std::make_shared<std::string>();
   transfer->add_option("NAME", *name, "name or id of a server");

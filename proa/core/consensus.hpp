@@ -220,8 +220,8 @@ class Consensus {
   void on(Instant now, const Replied<TimeoutNowReply>& replied);
   void begin_transfer(Instant now, Leader& leader, ProposalId id, const ServerId& target);
   Result<ServerId> checked_target(Leader& leader, const ServerId& wanted) const;
-  enum class Ahead : std::uint8_t { in_log, in_applying };
-  Result<ServerId> best_voter(Instant now, const Leader& leader, Ahead ahead) const;
+  enum class Prefer : std::uint8_t { longest_log, applied_log };
+  Result<ServerId> best_voter(Instant now, const Leader& leader, Prefer prefer) const;
   bool answered_lately(Instant now, const Progress& peer) const;
   void send_timeout_now_if_ready(Instant now);
   void check_transfer(Instant now, Leader& leader);

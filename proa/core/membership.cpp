@@ -178,7 +178,7 @@ void Consensus::step_down_if_removed(Instant now) {
   effects_.removed = options_.shutdown_on_remove;
   const std::optional<Transfer>& transfer = leading()->transfer;
   const bool has_told_one = transfer && transfer->timeout_now_sent;  // two would split the vote
-  const Result<ServerId> target = best_voter(now, *leading(), Ahead::in_log);
+  const Result<ServerId> target = best_voter(now, *leading(), Prefer::longest_log);
   if (target && !has_told_one) {
     send(*target, TimeoutNowRequest{.leader = options_.self},
          {.term = term(), .kind = SentKind::timeout_now});

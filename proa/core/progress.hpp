@@ -20,6 +20,7 @@ struct Progress {
   Generation generation = {};
   LogIndex match_index = {};              ///< the last entry known to be durable on the peer
   LogIndex applied_index = {};            ///< from the newest heartbeat; 0: unknown
+  bool still_applies = false;             ///< much of its log, as after a start
   LogIndex last_log = {};                 ///< the end of its log, from the newest reply
   LogIndex next_index = LogIndex{1};      ///< the first entry of the next request
   Instant last_contact = {};              ///< the last reply of the current term

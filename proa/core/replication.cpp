@@ -170,6 +170,7 @@ void Consensus::on(Instant now, const RequestFailed& failed) {
             HeartbeatFailed{.peer = failed.to, .last_contact_age = now - peer->last_contact});
       }
       peer->catches_up_from.reset();
+      peer->still_applies = true;  // it may be starting; its next reply tells
       give_vote_if_due(now, *leader, *peer);
     }
   }
@@ -213,7 +214,12 @@ void Consensus::on(Instant now, const Replied<AppendEntriesReply>& replied) {
   peer->cluster = reply.header.cluster;
   peer->names_itself = !reply.header.server.value.empty();
   peer->last_log = reply.last_log;
-  if (replied.what.kind == SentKind::heartbeat) peer->applied_index = reply.applied;
+  if (replied.what.kind == SentKind::heartbeat) {
+    constexpr std::uint64_t kBusyLagMax = 65536;  // as many entries as a leader takes by default
+    peer->applied_index = reply.applied;
+    const IndexRange unapplied{.first = next(reply.applied), .last = reply.last_log};
+    peer->still_applies = !peer->may_run_go() && unapplied.size() > kBusyLagMax;
+  }
   note_contact(now, *peer, replied.what);
   if (replied.what.kind == SentKind::append && replied.what.generation == peer->generation) {
     reply.success ? append_accepted(now, *peer, replied.what.last)

@@ -30,7 +30,7 @@ void Consensus::replace_hung_disk(Instant now, Leader& leader) {
     return become_follower(now, StepDownCause::disk_stalled);
   }
   if (leader.transfer || leader.restoring) return;
-  const Result<ServerId> target = best_voter(now, leader, Ahead::in_log);
+  const Result<ServerId> target = best_voter(now, leader, Prefer::longest_log);
   const Progress& successor = *leader.find(*target);
   const LogIndex enough = std::min(next(durable_index()), last_index());
   if (!answered_lately(now, successor) || successor.match_index < enough) return;

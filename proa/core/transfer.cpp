@@ -7,15 +7,15 @@
 namespace proa::core {
 
 /// Transfers leadership to another voter (thesis §3.10): refuses proposals until the target has the
-/// whole log, then tells it to start an election. Each of the two steps may take an election
-/// timeout.
+/// whole log and that is committed, then tells it to start an election. Each of the two steps may
+/// take an election timeout.
 void Consensus::on(Instant now, const TransferRequested& requested) {
   Leader* leader = leading();
   if (leader == nullptr) return fail_proposal(requested.id, 1, not_leader());
   if (leader->transfer) return fail_proposal(requested.id, 1, transfer_in_progress());
   if (leader->restoring) return fail_proposal(requested.id, 1, restore_in_progress());
   const Result<ServerId> target = requested.to ? checked_target(*leader, *requested.to)
-                                               : best_voter(now, *leader, Ahead::in_applying);
+                                               : best_voter(now, *leader, Prefer::applied_log);
   if (!target) return fail_proposal(requested.id, 1, target.error());
   begin_transfer(now, *leader, requested.id, *target);
   advance_commit(now);  // during a transfer, a majority commits without this server's disk
@@ -47,28 +47,25 @@ Result<ServerId> Consensus::checked_target(Leader& leader, const ServerId& wante
   return wanted;
 }
 
-/// Returns the voter that is furthest ahead among those that answered lately. hashicorp/raft's
-/// pickServer also chooses silent ones. A server that has just started may have the whole log and
-/// still answer no caller for seconds. A Go server tells no applied index, so there the log
-/// decides.
-Result<ServerId> Consensus::best_voter(Instant now, const Leader& leader, Ahead ahead) const {
-  const auto rank = [&](const Progress& peer, const Progress& other) {
-    const bool by_applied = ahead == Ahead::in_applying && other.applied_index != LogIndex{} &&
-                            peer.applied_index != LogIndex{};
-    return std::tuple{answered_lately(now, peer), by_applied ? peer.applied_index : LogIndex{},
-                      peer.match_index};
+/// Returns the voter with the greatest match index among those that answered lately.
+/// hashicorp/raft's pickServer also chooses silent ones. A server that has just started may have
+/// the whole log and still answer no caller for seconds.
+Result<ServerId> Consensus::best_voter(Instant now, const Leader& leader, Prefer prefer) const {
+  const auto rank = [&](const Progress& peer) {
+    const bool can_answer = prefer == Prefer::applied_log && !peer.still_applies;
+    return std::tuple{answered_lately(now, peer), can_answer, peer.match_index};
   };
   const Progress* best = nullptr;
   for (const Progress& peer : leader.peers) {
-    if (peer.has_vote() && (best == nullptr || rank(*best, peer) < rank(peer, *best))) best = &peer;
+    if (peer.has_vote() && (best == nullptr || rank(*best) < rank(peer))) best = &peer;
   }
   if (best == nullptr) return refused(Errc::peer_unreachable, "cannot find peer");
   return best->server.id;
 }
 
 /// Tells the target to campaign once it has the whole log: then no voter has a newer one (paper
-/// §5.4.1). A requested transfer also waits for the commit of that log. Two of five servers are no
-/// majority, and callers would not learn what became of uncommitted entries.
+/// §5.4.1). A requested transfer also waits for the commit of that log. With five servers, leader
+/// and target are no majority, and callers would not learn what became of uncommitted entries.
 void Consensus::send_timeout_now_if_ready(Instant now) {
   Leader* leader = leading();
   if (leader == nullptr || !leader->transfer || leader->transfer->timeout_now_sent) return;

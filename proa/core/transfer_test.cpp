@@ -55,25 +55,27 @@ TEST(Transfer, WithoutATargetChoosesTheMostUpToDateVoter) {
   EXPECT_EQ(timeout_nows(server.take_effects()), (std::vector{timeout_now_to(c)}));
 }
 
-/// The TimeoutNow of a leader whose followers have its log and have applied so much of it.
-std::vector<Send> transfer_after_applying(LogIndex by_b, LogIndex by_c) {
+/// The TimeoutNow of a leader whose followers b and c have its log, after this reply of b.
+std::vector<Send> transfer_after(const AppendEntriesReply& reply, bool was_unreachable = false) {
   Consensus server = test::server({});
   const std::vector<Sent> sent = elect(server);
+  const Sent heartbeat{.term = {2}, .kind = SentKind::heartbeat};
+  was_unreachable ? server.step(late(), RequestFailed{.to = b, .what = heartbeat})
+                  : server.step(late(), replied(b, reply, heartbeat));
   server.step(late(), acknowledged(b, sent[0]));
   server.step(late(), acknowledged(c, sent[1]));
-  for (const auto& [peer, applied] : {std::pair{b, by_b}, std::pair{c, by_c}}) {
-    server.step(late(),
-                replied(peer, AppendEntriesReply{.term = {2}, .success = true, .applied = applied},
-                        {.term = {2}, .kind = SentKind::heartbeat}));
-  }
   server.step(late(), TransferRequested{.id = {7}});
   return timeout_nows(server.take_effects());
 }
 
 TEST(Transfer, WithoutATargetAvoidsAServerThatStillAppliesItsLog) {
-  EXPECT_EQ(transfer_after_applying({1}, {2}), (std::vector{timeout_now_to(c)}));
-  EXPECT_EQ(transfer_after_applying({2}, {1}), (std::vector{timeout_now_to(b)}));
-  EXPECT_EQ(transfer_after_applying({}, {1}), (std::vector{timeout_now_to(b)})) << "b runs Go";
+  AppendEntriesReply reply{.term = {2}, .last_log = {100'000}, .success = true};
+  EXPECT_EQ(transfer_after(reply), (std::vector{timeout_now_to(b)})) << "Go tells no applied index";
+  reply.header.cluster = ClusterId{};
+  EXPECT_EQ(transfer_after(reply), (std::vector{timeout_now_to(c)}));
+  reply.applied = {90'000};
+  EXPECT_EQ(transfer_after(reply), (std::vector{timeout_now_to(b)})) << "it is only busy";
+  EXPECT_EQ(transfer_after({}, true), (std::vector{timeout_now_to(c)})) << "it may have restarted";
 }
 
 TEST(Transfer, WaitsUntilTheWholeLogIsCommitted) {

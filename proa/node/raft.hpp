@@ -143,11 +143,11 @@ class Raft {
   Future<LogIndex> add_nonvoter(Server server, LogIndex based_on);     ///< a voter keeps its vote
   Future<LogIndex> demote_voter(ServerId server, LogIndex based_on);   ///< as add_voter
   Future<LogIndex> remove_server(ServerId server, LogIndex based_on);  ///< as add_voter
-  /// Transfers leadership to `to` (thesis §3.10), or to the voter that has applied most of
-  /// those that answered lately. Proposals are refused meanwhile. Completes when this server no
-  /// longer leads. Errors: not_leader, invalid_config, busy, leadership_transfer_in_progress
-  /// (nothing happened); deadline, peer_unreachable, shutdown (the target may still be elected;
-  /// otherwise this server leads on).
+  /// Transfers leadership to `to` (thesis §3.10), or to the voter with the longest matching log of
+  /// those that answered lately and have applied most of it. Proposals are refused meanwhile.
+  /// Completes when this server no longer leads. Errors: not_leader, invalid_config, busy,
+  /// leadership_transfer_in_progress (nothing happened); deadline, peer_unreachable, shutdown (the
+  /// target may still be elected; otherwise this server leads on).
   Future<void> leadership_transfer(std::optional<ServerId> to = {});
 
   /// Changes settings of a running node. Errors: invalid_config, busy, shutdown (nothing happened).
