@@ -296,6 +296,13 @@ void ClientConnection::add_write(const SharedBytes& entry, Route route, Expected
       {.command = entry, .done = await_reply(route, std::move(expected)), .client = session_.id});
 }
 
+void ClientConnection::end_write(const ExpectedReply& expected, const Result<kv::Reply>& reply) {
+  OpenWrites& all = *session_.server->open_writes;
+  if (reply || reply.error().code == Errc::not_leader) all.set_lacks_leader(!reply);
+  open_writes_ -= {1, expected.request_bytes};
+  all.remove({1, expected.request_bytes});
+}
+
 void ClientConnection::allow_giving_back(Read& read) {
   read.give_back = [weak = weak_from_this()](std::vector<Read> rest) {
     const auto self = weak.lock();
@@ -361,6 +368,7 @@ void ClientConnection::on_reply(std::uint64_t number, Route route, Result<kv::Re
   if (!stream_.is_open()) return;
   PROA_ASSERT(in_flight(route) > 0);
   --in_flight(route);
+  if (route == Route::write || route == Route::logged_read) end_write(replies_.at(number), reply);
   kv::Reply answer =
       reply ? std::move(*reply)
             : kv::Reply{kv::Refusal{route == Route::write ? error_text_of_write(reply.error())
@@ -368,10 +376,6 @@ void ClientConnection::on_reply(std::uint64_t number, Route route, Result<kv::Re
   if (route == Route::logged_read) answer = reply_to_query(std::move(answer));
   if (std::holds_alternative<kv::Refusal>(answer)) ++session_.server->counters.error_replies;
   ExpectedReply& expected = replies_.at(number);
-  if (route == Route::write || route == Route::logged_read) {
-    open_writes_ -= {1, expected.request_bytes};
-    session_.server->open_writes->remove({1, expected.request_bytes});
-  }
   replies_.count(expected, answer);
   if (expected.transaction != nullptr) {
     reply_to_transaction(expected, answer);

@@ -87,6 +87,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::size_t in_flight(Route route) const { return in_flight_[static_cast<std::size_t>(route)]; }
   bool add_to_batch(DataRequest request);
   void add_write(const SharedBytes& entry, Route route, ExpectedReply expected);
+  void end_write(const ExpectedReply& expected, const Result<kv::Reply>& reply);
   void allow_giving_back(Read& read);
   void submit_batches();
 

@@ -10,7 +10,7 @@
 
 namespace proa::server {
 
-/// Limits the unanswered writes of all connections, so that Raft need not refuse any and a follower
+/// Limits the unanswered writes of all connections, so that Raft seldom refuses one and a follower
 /// keeps up with its own clients. Beyond the limit the connections add their writes in turn, a
 /// share each. Their further requests wait in the sockets. Threads: the loop.
 class OpenWrites : public std::enable_shared_from_this<OpenWrites> {
@@ -32,14 +32,18 @@ class OpenWrites : public std::enable_shared_from_this<OpenWrites> {
 
   explicit OpenWrites(std::shared_ptr<Runtime> runtime) : runtime_(std::move(runtime)) {}
 
-  bool may_add() const { return has_room() && (waiting_.empty() || open_.is_below(share_end_)); }
+  bool may_add() const {
+    return has_room() && (waiting_.empty() || lacks_leader_ || open_.is_below(share_end_));
+  }
   /// After a refusal, once for a connection: `resume` runs when may_add() is true for it.
   void wait(Fn<void()> resume) { waiting_.push_back(std::move(resume)); }
   void add(Amount begun) { open_ += begun; }
   void remove(Amount answered);
+  /// Without a leader there is no limit. Each turn of writes would wait for one anew.
+  void set_lacks_leader(bool lacks) { lacks_leader_ = lacks; }
 
  private:
-  bool has_room() const { return open_.is_below({kWritesMax, kBytesMax}); }
+  bool has_room() const { return lacks_leader_ || open_.is_below({kWritesMax, kBytesMax}); }
   void resume_waiting();
 
   std::shared_ptr<Runtime> runtime_;
@@ -47,6 +51,7 @@ class OpenWrites : public std::enable_shared_from_this<OpenWrites> {
   Amount open_ = {};
   Amount share_end_ = {};  ///< of the connection that is being resumed
   bool will_resume_ = false;
+  bool lacks_leader_ = false;
 };
 
 }  // namespace proa::server

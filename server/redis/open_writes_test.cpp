@@ -35,6 +35,18 @@ TEST_F(ManyOpenWrites, WaitBeyondTheLimitAndAreAllExecuted) {
   EXPECT_EQ(take_received(second), "*1\r\n:1\r\n$1\r\n1\r\n");
 }
 
+TEST_F(ManyOpenWrites, AreNotLimitedWhileThereIsNoLeader) {
+  fill();
+  replica->writes.back().done(refused(Errc::not_leader, "no leader is known"));
+  replica->writes.pop_back();
+  settle();
+  EXPECT_EQ(replica->writes.size(), OpenWrites::kWritesMax + 999);
+  replica->answer(replica->writes.back());
+  replica->writes.pop_back();
+  pipeline(1, "INCR n\r\n");
+  EXPECT_EQ(replica->writes.size(), OpenWrites::kWritesMax + 998);
+}
+
 TEST_F(ManyOpenWrites, DoNotHoldUpTheReadsOfOtherClients) {
   fill();
   Client& reader = pipeline(1, "PING\r\nGET n\r\n");
