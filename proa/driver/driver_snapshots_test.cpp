@@ -103,6 +103,7 @@ TEST_F(DriverSnapshots, AreDueByBytesWithoutAWaitForTheInterval) {
 }
 
 TEST_F(DriverSnapshots, AreNotDueAgainForTheEntriesOfTheOneBeingWritten) {
+  fsm->snapshot_is_copy = true;
   become_leader();
   for (int written = 0; written < 20; ++written)
     commit_one();

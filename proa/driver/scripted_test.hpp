@@ -294,6 +294,7 @@ class ScriptedFsm final : public Fsm {
 
   std::size_t state_bytes = 10;
   bool write_fails = false;
+  bool snapshot_is_copy = false;
   bool restore_fails = false;
   std::size_t refuses_bytes = SIZE_MAX;  ///< a state of this size cannot be restored
 
@@ -301,6 +302,7 @@ class ScriptedFsm final : public Fsm {
   class View final : public Snapshot {
    public:
     explicit View(const ScriptedFsm& fsm) : fsm_(fsm) {}
+    bool is_copy() const override { return fsm_.snapshot_is_copy; }
     Result<void> write_to(SnapshotSink& sink) override {
       PROA_TRY(sink.write(std::vector<std::byte>(fsm_.state_bytes)));
       if (fsm_.write_fails) return fail(Errc::io_error, "the disk is full");
