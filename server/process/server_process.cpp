@@ -269,7 +269,13 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
 void ServerProcess::when_caught_up(Fn<void()> done) {
   raft_->read_index()
       .within(kCatchUpLimit)
-      .then([done = std::move(done)](const Result<LogIndex>&) mutable { done(); });
+      .then([logger = logger_, done = std::move(done)](const Result<LogIndex>& index) mutable {
+        if (!index && index.error().code != Errc::shutdown) {
+          logger->log(LogLevel::info,
+                      "it is not known whether this server has caught up: " + index.error().detail);
+        }
+        done();
+      });
 }
 
 void ServerProcess::follow_data_size() {

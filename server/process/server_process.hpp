@@ -42,7 +42,7 @@ class ServerProcess {
   /// call stop().
   Result<void> run(Fn<void(Error)> failed);
   /// After run(): `done` runs on the loop once this server has applied what the cluster has
-  /// committed, or has found no leader within kLeaderWait, and after ten minutes at the latest.
+  /// committed, or cannot learn that, as without a leader. It waits at most ten minutes.
   void when_caught_up(Fn<void()> done);
   /// Answers open commands and hands leadership over. Then `stopped` runs, on the loop. Clients
   /// that do not read their answers within `clients_limit` lose them.

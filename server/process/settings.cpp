@@ -168,8 +168,8 @@ constexpr std::array<Setting, 19> kSettings{{
      "refuse commands that need memory when data and clients use more than this, for example 512mb "
      "(0, no limit)",
      set_memory_limit},
-    {"client_idle", "TIME", "disconnect clients that send and read nothing so long (0, never)",
-     set_client_idle},
+    {"client_idle", "TIME",
+     "disconnect clients that send and read nothing for this time (0, never)", set_client_idle},
     {"http", "HOST:PORT", "address for metrics and health checks over HTTP (none)", set_http},
     {"peer_listen", "HOST:PORT", "address to listen on for other servers (as in --cluster)",
      set_peer_listen},
