@@ -31,7 +31,8 @@ def win_with_an_old_vote(cluster):
         cluster.load(proa, 20, 20)  # until it notices that no majority is left
         has_newer_log = wait_for("its status", proa.status)["last"] > before
         cluster.restart(voter)
-        if has_newer_log:
+        # An append that waited for the connection can still reach the voter, which may then win.
+        if has_newer_log and cluster.wait_leader() is proa:
             break
         cluster.restart(down)
     wait_for("writes with the vote of an old server",
