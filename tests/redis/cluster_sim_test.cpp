@@ -277,6 +277,20 @@ TEST_F(Incrementing, GoesOnWhileLeadershipIsTransferred) {
   EXPECT_EQ(stored(), acknowledged);
 }
 
+// The read finds no leader and is repeated. After a transfer the next leader is elected long before
+// the 20 ms that a read pauses in a longer outage.
+TEST_F(RedisCluster, AReadDuringATransferWaitsLittleLongerThanTheElection) {
+  ASSERT_EQ(ask(leader(), {"SET", "k", "v"}), kOk);
+  const std::size_t old_leader = leader();
+  Raft& raft = *cluster.raft(old_leader);
+  raft.leadership_transfer().then([](const Result<void>&) {});
+  while (raft.status().role == Role::leader)
+    ASSERT_TRUE(cluster.step());
+  const Instant asked_at = cluster.scheduler().now();
+  EXPECT_EQ(ask(old_leader, {"GET", "k"}), bulk("v"));
+  EXPECT_LT(cluster.scheduler().now() - asked_at, 20ms);
+}
+
 // A delayed forwarded write must not overtake later writes of its client.
 TEST_F(RedisCluster, AForwardedWriteOfAnEarlierTermIsRefused) {
   const auto runtime = std::make_shared<testing::SimRuntime>(
