@@ -6,5 +6,5 @@ proa_library(server_admin
   SOURCES admin_service.cpp backup_service.cpp cluster_bootstrap.cpp identity.cpp
           leader_calls.cpp listed_server.cpp membership_note.cpp messages.cpp promotion.cpp
   TESTS   cluster_bootstrap_test.cpp identity_test.cpp membership_note_test.cpp messages_test.cpp
-          backup_service_test.cpp
+          admin_service_test.cpp backup_service_test.cpp
   TEST_DEPS testing)

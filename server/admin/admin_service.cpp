@@ -1,6 +1,8 @@
 #include "server/admin/admin_service.hpp"
 
 #include <algorithm>
+#include <deque>
+#include <map>
 #include <utility>
 
 #include "server/admin/call_kinds.hpp"
@@ -10,12 +12,17 @@ namespace {
 
 std::uint8_t number_of(CallKind kind) { return static_cast<std::uint8_t>(kind); }
 
+/// A joining server repeats its call every few seconds, so the oldest of so many has timed out.
+constexpr std::size_t kCallsPerVoteMax = 64;
+
 /// Shared by the handlers.
 struct Context {
   CallServer& server;
   std::shared_ptr<Runtime> runtime;
   Raft& raft;
   ServerInfo info;
+  /// The calls that wait for one Raft::add_voter, oldest first.
+  std::map<std::pair<ServerId, ServerAddress>, std::deque<Promise<LogIndex>>> vote_calls = {};
 };
 
 ServerStatus status_of(const ServerInfo& info, const Status& raft, Instant now) {
@@ -73,13 +80,35 @@ void answer_change(const std::shared_ptr<Context>& context, CallKind kind, Chang
   });
 }
 
+/// A joining server and an operator may ask for the same vote. A second Raft::add_voter would end
+/// the first as a demotion does, and its caller could not tell the two apart. So they share one.
+Future<LogIndex> add_voter(const std::shared_ptr<Context>& context, Server server,
+                           LogIndex based_on) {
+  const std::pair vote{server.id, server.address};
+  std::deque<Promise<LogIndex>>& calls = context->vote_calls[vote];
+  if (calls.size() == kCallsPerVoteMax) {
+    calls.front().complete(
+        fail(Errc::deadline, "too many later calls wait for the vote of " + server.id.value));
+    calls.pop_front();
+  }
+  Future<LogIndex> shared = calls.emplace_back(context->runtime).future();
+  if (calls.size() > 1) return shared;
+  context->raft.add_voter(std::move(server), based_on)
+      .then([context, vote](const Result<LogIndex>& index) {
+        auto ended = context->vote_calls.extract(vote);
+        for (Promise<LogIndex>& call : ended.mapped())
+          call.complete(index);
+      });
+  return shared;
+}
+
 void answer_changes(const std::shared_ptr<Context>& context) {
   using Begun = Result<Future<LogIndex>>;
-  answer_change(context, CallKind::add, [](Raft& raft, CallReader& reader) -> Begun {
+  answer_change(context, CallKind::add, [context](Raft& raft, CallReader& reader) -> Begun {
     const LogIndex based_on{reader.u64()};
     Server server = reader.server();
     PROA_TRY(reader.finish("a call to add a server"));
-    return server.suffrage == Suffrage::voter ? raft.add_voter(std::move(server), based_on)
+    return server.suffrage == Suffrage::voter ? add_voter(context, std::move(server), based_on)
                                               : raft.add_nonvoter(std::move(server), based_on);
   });
   answer_change(context, CallKind::remove, [](Raft& raft, CallReader& reader) -> Begun {

@@ -1,0 +1,92 @@
+#include "server/admin/admin_service.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "kv/store.hpp"
+#include "proa/testing/harness/sim_cluster.hpp"
+#include "proa/testing/sim/sim_streams.hpp"
+#include "proa/transport/call_client.hpp"
+#include "server/admin/call_kinds.hpp"
+
+namespace proa::server {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+testing::SimClusterOptions options() {
+  testing::SimClusterOptions options{.seed = 1, .servers = 1, .wire = testing::Wire::bytes};
+  options.config.forward_to_leader = true;  // for ProcessParts::call_server
+  options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
+  options.make_service = [](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
+    Fn<void()> start = [&] {
+      serve_admin(*parts.call_server, parts.runtime, *parts.raft, {});
+      PROA_ASSERT(parts.call_server->start().has_value());
+    };
+    parts.runtime->run_on_loop(start);
+    return {};
+  };
+  return options;
+}
+
+/// The new server does not answer and the leader is no majority of two, so its vote waits.
+class WaitingVote : public ::testing::Test {
+ public:
+  void SetUp() override {
+    cluster.bootstrap_and_start();
+    ASSERT_TRUE(cluster.run_for(5s));
+  }
+  ~WaitingVote() override {
+    Fn<void()> end = [this] { client.reset(); };
+    runtime->run_on_loop(end);
+    runtime->kill();
+  }
+
+  void call(CallKind kind, const SharedBytes& body) {
+    Fn<void()> task = [&] {
+      client->call(static_cast<std::uint8_t>(kind), body, 1h, [this](Result<SharedBytes> answer) {
+        if (!answer) errors.push_back(answer.error().code);
+      });
+    };
+    runtime->run_on_loop(task);
+    ASSERT_TRUE(cluster.run_for(1s));
+  }
+  void ask_for_vote(const std::string& address = "absent:1") {
+    const Server added{.suffrage = Suffrage::voter, .id = {"new"}, .address = {address}};
+    call(CallKind::add, CallWriter{}.u64(0).server(added).take());
+  }
+
+  std::vector<Errc> errors;
+  testing::SimCluster cluster{options()};
+  std::shared_ptr<testing::SimRuntime> runtime = std::make_shared<testing::SimRuntime>(
+      cluster.scheduler(), testing::SimRuntimeOptions{.server = 98}, 5);
+  std::unique_ptr<CallClient> client =
+      std::make_unique<CallClient>(runtime, cluster.streams().layer(runtime, {"operator"}),
+                                   cluster.server(0).address, CallOptions{});
+};
+
+TEST_F(WaitingVote, IsSharedByTwoCallsUntilADemotionEndsBoth) {
+  ask_for_vote();
+  ask_for_vote();
+  EXPECT_THAT(errors, IsEmpty());
+
+  call(CallKind::demote, CallWriter{}.u64(0).text("new").take());
+  EXPECT_THAT(errors, ElementsAre(Errc::configuration_changed, Errc::configuration_changed));
+}
+
+TEST_F(WaitingVote, IsEndedByACallWithAnotherAddress) {
+  ask_for_vote();
+  ask_for_vote("absent:2");
+  EXPECT_THAT(errors, ElementsAre(Errc::configuration_changed));
+}
+
+TEST_F(WaitingVote, KeepsAtMost64Calls) {
+  for (int calls = 0; calls < 65; ++calls)
+    ask_for_vote();
+  EXPECT_THAT(errors, ElementsAre(Errc::deadline));
+}
+
+}  // namespace
+}  // namespace proa::server
