@@ -13,9 +13,60 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kStatusLimit = 2s;
+/// The next endpoint is asked after this time without an answer.
+constexpr Duration kEndpointPause = 200ms;
 constexpr Duration kChangeLimit = 30s;
 constexpr Duration kLeaderLimit = 10s;
 constexpr Duration kLeaderPause = 200ms;
+
+/// The answer of an endpoint to a status call.
+struct Answer {
+  Result<server::ServerStatus> status;
+  Duration took = {};
+};
+
+Result<server::ServerStatus> status_in(const Result<SharedBytes>& answer) {
+  if (!answer) return fail(answer.error());
+  return server::decode_status(*answer);
+}
+
+bool is_open(const std::shared_future<Answer>& call) {
+  return call.wait_for(0s) != std::future_status::ready;
+}
+
+bool knows_members(const std::shared_future<Answer>& call) {
+  if (is_open(call)) return false;
+  const auto& status = call.get().status;
+  return status && !status->raft.latest_configuration.configuration.empty();
+}
+
+/// Replaces the error of a status call if the address is one for Redis clients.
+Result<server::ServerStatus> explained(const std::string& address,
+                                       Result<server::ServerStatus> status) {
+  if (status) return status;
+  const Errc code = status.error().code;
+  const bool may_be_redis = code == Errc::protocol_error || code == Errc::deadline;
+  if (!may_be_redis || !RedisClient{address, 1s}.run({"PING"})) return status;
+  return refused(Errc::invalid_config, address +
+                                           " is an address for Redis clients; give the address "
+                                           "for other servers, as in --cluster");
+}
+
+/// The result of AdminClient::any_status if no endpoint knows the members.
+Result<server::ServerStatus> first_answer(const std::vector<std::string>& endpoints,
+                                          const std::vector<std::shared_future<Answer>>& calls) {
+  std::string tried;
+  for (std::size_t which = 0; which < calls.size(); ++which) {
+    const Answer& answer = calls[which].get();
+    auto status = explained(endpoints[which], answer.status);
+    if (status || status.error().code == Errc::invalid_config) return status;
+    tried += "\n  tried: " + endpoints[which] + " (" + std::to_string(answer.took / 1ms) + " ms): ";
+    tried += status.error().detail.substr(0, status.error().detail.find("; "));
+  }
+  return refused(Errc::peer_unreachable,
+                 "no server answers" + tried +
+                     "; name a running server by its address in --cluster: --endpoint HOST:PORT");
+}
 
 }  // namespace
 
@@ -69,41 +120,38 @@ void AdminClient::wait(Duration time) {
 // ---- Status ----
 
 Result<server::ServerStatus> AdminClient::status_at(const ServerAddress& address) {
-  const auto answer = call(address, server::CallKind::status, {}, kStatusLimit);
-  if (answer) return server::decode_status(*answer);
-  const Errc code = answer.error().code;
-  const bool may_be_redis = code == Errc::protocol_error || code == Errc::deadline;
-  if (may_be_redis && RedisClient{address.value, 1s}.run({"PING"})) {
-    return refused(Errc::invalid_config, address.value +
-                                             " is an address for Redis clients; give the address "
-                                             "for other servers, as in --cluster");
-  }
-  return fail(answer.error());
+  return explained(address.value,
+                   status_in(call(address, server::CallKind::status, {}, kStatusLimit)));
 }
 
 Result<server::ServerStatus> AdminClient::any_status() {
-  std::string tried;
-  std::optional<server::ServerStatus> waiting;
-  for (auto at = endpoints_.begin(); at != endpoints_.end(); ++at) {
-    const std::string& endpoint = *at;
-    const Instant began = runtime_->now();
-    auto status = status_at({endpoint});
-    if (status && !status->raft.latest_configuration.configuration.empty()) {
-      std::rotate(endpoints_.begin(), at, at + 1);
-      return status;
+  std::vector<std::shared_future<Answer>> calls;
+  const auto ask = [&](const ServerAddress& endpoint) {
+    std::promise<Answer> promise;
+    calls.push_back(promise.get_future().share());
+    // The call may end after this function has returned.
+    begin(endpoint, server::CallKind::status, {}, kStatusLimit,
+          [promise = std::move(promise), runtime = runtime_.get(),
+           began = now()](const Result<SharedBytes>& answer) mutable {
+            promise.set_value({.status = status_in(answer), .took = runtime->now() - began});
+          });
+  };
+  while (true) {
+    const auto open = std::find_if(calls.rbegin(), calls.rend(), is_open);
+    if (const auto found = std::ranges::find_if(calls, knows_members); found != calls.end()) {
+      const auto endpoint = endpoints_.begin() + (found - calls.begin());
+      std::rotate(endpoints_.begin(), endpoint, endpoint + 1);
+      return found->get().status;
     }
-    if (status && !waiting) waiting = *status;
-    if (waiting) continue;
-    if (status.error().code == Errc::invalid_config) return status;
-    const auto took = (runtime_->now() - began) / 1ms;
-    const std::string why = status.error().detail.substr(0, status.error().detail.find("; "));
-    tried += "\n  tried: " + endpoint + " (" + std::to_string(took) + " ms): ";
-    tried += why;
+    if (calls.size() < endpoints_.size()) {
+      ask({endpoints_[calls.size()]});
+      calls.back().wait_for(kEndpointPause);
+    } else if (open != calls.rend()) {
+      open->wait_for(kEndpointPause);
+    } else {
+      return first_answer(endpoints_, calls);
+    }
   }
-  if (waiting) return *std::move(waiting);
-  return refused(Errc::peer_unreachable,
-                 "no server answers" + tried +
-                     "; name a running server by its address in --cluster: --endpoint HOST:PORT");
 }
 
 std::vector<Result<server::ServerStatus>> AdminClient::statuses(
@@ -116,11 +164,9 @@ std::vector<Result<server::ServerStatus>> AdminClient::statuses(
           });
   }
   std::vector<Result<server::ServerStatus>> statuses;
-  for (auto& promise : promises) {
-    const Result<SharedBytes> answer = promise.get_future().get();
-    statuses.push_back(answer ? server::decode_status(*answer)
-                              : Result<server::ServerStatus>{fail(answer.error())});
-  }
+  statuses.reserve(promises.size());
+  for (auto& promise : promises)
+    statuses.push_back(status_in(promise.get_future().get()));
   return statuses;
 }
 

@@ -27,8 +27,8 @@ class AdminClient {
   AdminClient& operator=(const AdminClient&) = delete;
 
   /// Status of the first endpoint that has a configuration, which is the first one asked from then
-  /// on. If none has one, that of the first endpoint that answers. Errors: peer_unreachable, with
-  /// the reason of each endpoint.
+  /// on. A silent endpoint delays the next one by 200 ms. If none has a configuration, the status
+  /// of the first endpoint that answers. Errors: peer_unreachable, with the reason of each one.
   Result<server::ServerStatus> any_status();
   Result<server::ServerStatus> status_at(const ServerAddress& address);
   /// Asks all at the same time. The results have the order of `addresses`.

@@ -7,9 +7,12 @@
 import contextlib
 import json
 import pathlib
+import select
 import shutil
+import signal
 import socket
 import socketserver
+import subprocess
 import sys
 import tempfile
 import threading
@@ -212,6 +215,42 @@ class LostConnection(CommandTest):
         self.expect(CANNOT_CONNECT, self.BACKUP, "backup", str(self.directory / "second"))
         self.expect(CANNOT_CONNECT, self.RESTORE, "restore", file, "--yes")
         self.expect(CANNOT_CONNECT, self.RESTORE_PIECE, "restore", file, "--yes")  # the first of three
+
+
+class LateProxy(LosingProxy):
+    """Passes nothing on until a connection waits at `listener`."""
+
+    listener: socket.socket
+
+    def finish_request(self, request: Any, client_address: Any) -> None:
+        select.select([self.listener], [], [], WAIT)
+        super().finish_request(request, client_address)
+
+
+class SilentEndpoint(CommandTest):
+    def test_the_next_endpoint_is_asked_while_the_first_may_still_answer(self) -> None:
+        cluster = self.cluster(size=1)
+        cluster.start_all()
+        cluster.wait_leader()
+        first, second = free_ports(2)
+        with LateProxy(first, cluster.member("n1").peers) as proxy, \
+                socket.create_server(("127.0.0.1", second)) as proxy.listener:
+            threading.Thread(target=proxy.serve_forever, daemon=True).start()
+            shown = subprocess.run([PROGRAM, "status", "--endpoint", f"127.0.0.1:{first},127.0.0.1:{second}"],
+                                   capture_output=True, text=True, timeout=WAIT, check=False)
+            proxy.shutdown()
+        self.assertIn("HEALTHY", shown.stdout, shown.stderr)
+
+    def test_a_change_is_made_once_if_the_first_endpoint_is_stopped(self) -> None:
+        cluster = self.cluster()
+        cluster.start_all()
+        cluster.wait_leader()
+        self.assertEqual(cluster.change("leader", "transfer", "n2").returncode, OK)
+        cluster.running["n1"].signal(signal.SIGSTOP)
+        demoted = cluster.change("member", "demote", "n1", "--json")
+        self.assertEqual(demoted.returncode, OK, demoted.stderr)
+        listed = json.loads(cluster.run("member", "list", "--json").stdout)
+        self.assertEqual(listed["configuration_index"], json.loads(demoted.stdout)["index"])
 
 
 class AddedNonvoter(CommandTest):
