@@ -188,8 +188,6 @@ Result<Config> ServerProcess::raft_config() const {
   config.election_timeout = settings_.election;
   config.leader_lease_timeout = settings_.heartbeat;
   set_snapshot_thresholds(config, settings_, {});
-  // A start applies the entries since the last snapshot, and a busy minute has millions of them.
-  config.snapshot_interval = std::chrono::seconds{30};
   config.trailing_logs = settings_.trailing;
   config.shutdown_on_remove = false;  // a removed server takes part when it is added again
   // The state machine gets one call in a turn, and a busy turn takes thousands of commands.

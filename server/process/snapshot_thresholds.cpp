@@ -21,6 +21,8 @@ std::uint64_t log_bytes_for(StoredSizes sizes) {
 
 void set_snapshot_thresholds(ReloadableConfig& config, const Settings& settings,
                              StoredSizes sizes) {
+  // A start applies the entries since the last snapshot, and a busy minute has millions of them.
+  config.snapshot_interval = std::chrono::seconds{30};
   config.snapshot_threshold =
       settings.snapshot_entries.value_or(std::max(kEntriesMin, sizes.data / kDataBytesPerEntry));
   // The limit of bytes would overrule a number of entries that an operator has asked for.

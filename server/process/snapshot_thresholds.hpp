@@ -12,8 +12,9 @@ struct StoredSizes {
   std::uint64_t disk = 0;  ///< its capacity; 0: unknown
 };
 
-/// Sets the two thresholds of `config`. Those that the settings leave open follow the size of the
-/// data: a few writes must not rewrite much data, and little data must not keep a long log.
+/// Sets the two thresholds of `config`, and how often the number of entries is checked. Thresholds
+/// that the settings leave open follow the size of the data: a few writes must not rewrite much
+/// data, and little data must not keep a long log.
 void set_snapshot_thresholds(ReloadableConfig& config, const Settings& settings, StoredSizes sizes);
 
 }  // namespace proa::server

@@ -32,6 +32,12 @@ TEST(SnapshotThresholds, LeaveTheBytesToRaftIfTheSettingsAskForEntries) {
   EXPECT_EQ(thresholds({}, {.trailing = 5'000'000}), EntriesAndBytes(200'000, 0));
 }
 
+TEST(SnapshotThresholds, AreCheckedEveryThirtyToSixtySeconds) {
+  ReloadableConfig config;
+  set_snapshot_thresholds(config, {.snapshot_entries = 1000}, {});
+  EXPECT_EQ(config.snapshot_interval, std::chrono::seconds{30});
+}
+
 TEST(SnapshotThresholds, AreThoseOfTheSettings) {
   const Settings settings{.snapshot_entries = 0, .snapshot_bytes = 100 * kGiB};
   EXPECT_EQ(thresholds({.data = 2 * kGiB, .disk = 8 * kGiB}, settings),
