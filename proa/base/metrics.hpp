@@ -129,7 +129,7 @@ inline constexpr MetricInfo kInboxProposals{"proa.inbox.proposals", gauge,
 inline constexpr MetricInfo kSyncTime{"proa.log.sync_seconds", time,
                                       "Time of one write and sync of log, term and vote"};
 inline constexpr MetricInfo kLogWritten{"proa.log.written_bytes_total", counter,
-                                        "Bytes of entries written to the log"};
+                                        "Bytes of entries, before the log shortens them"};
 inline constexpr MetricInfo kLogBytes{"proa.log.bytes", gauge, "Size of the log on disk"};
 inline constexpr MetricInfo kSnapshotBytes{"proa.snapshot.bytes", gauge,
                                            "Size of the state in the newest snapshot"};

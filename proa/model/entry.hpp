@@ -73,8 +73,8 @@ bool same_entry(const Entry& a, const Entry& b);
 
 /// Entries with consecutive indexes that were proposed or received together, and their bytes. A
 /// block is immutable and shared by log cache, transport, log lane and state machine, so that an
-/// entry is encoded once and never copied. A transport or log store of your own may fill one in
-/// without `head` and `tail`; Proa then encodes it.
+/// entry is encoded once. A transport or log store of your own may fill one in without `head` and
+/// `tail`; Proa then encodes it.
 struct EntryBlock {
   std::vector<Entry> entries;
   std::vector<SharedBytes> owners;  ///< the memory that the views in `entries` refer to
