@@ -19,13 +19,6 @@ struct Candidate {
   FoundSegment found = {};
 };
 
-/// The other copy must be valid and durable.
-Result<void> write_header_copy(const Segment& segment, std::uint64_t offset) {
-  const std::vector<std::byte> copy = encode(segment.header);
-  PROA_TRY(segment.file->write_at(offset, copy));
-  return segment.file->sync();
-}
-
 class Recovery {
  public:
   Recovery(FileSystem& files, std::string directory)
@@ -52,7 +45,6 @@ class Recovery {
   Result<void> cut_torn_tail();
   Result<void> fill_last_block();
   Result<void> repair_headers();
-  Result<void> raise_format();
   Result<void> make_durable();
   Result<void> copy_tail();
   Result<void> write_tail_to(const std::string& path);
@@ -338,7 +330,7 @@ Result<void> Recovery::settle() {
     PROA_TRY(cut_torn_tail());
     PROA_TRY(fill_last_block());
     PROA_TRY(repair_headers());
-    PROA_TRY(raise_format());
+    log_.tail.has_older_format = candidates_.back().found.has_older_format;
   }
   for (const std::string& name : unfinished_)
     PROA_TRY(files_.remove(join(directory_, name)));
@@ -440,14 +432,6 @@ Result<void> Recovery::repair_headers() {
     if (found.damaged_copy) PROA_TRY(write_header_copy(*found.segment, *found.damaged_copy));
   }
   return {};
-}
-
-/// An older version must refuse the newest segment by its header. Behind a damaged batch it would
-/// not recognise newer ones, and would write over them.
-Result<void> Recovery::raise_format() {
-  if (!candidates_.back().found.has_older_format) return {};
-  PROA_TRY(write_header_copy(segment(), 0));
-  return write_header_copy(segment(), segment().header.block_bytes);
 }
 
 }  // namespace

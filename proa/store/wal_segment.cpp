@@ -90,6 +90,12 @@ Result<FoundSegment> find_segment(FileSystem& files, const std::string& director
   return found;
 }
 
+Result<void> write_header_copy(const Segment& segment, std::uint64_t offset) {
+  const std::vector<std::byte> copy = encode(segment.header);
+  PROA_TRY(segment.file->write_at(offset, copy));
+  return segment.file->sync();
+}
+
 Result<FoundBatch> read_batch(const Segment& segment, std::uint64_t offset) {
   FoundBatch found;
   const SegmentHeader& header = segment.header;

@@ -56,10 +56,15 @@ TEST_F(WalSizes, StoresEntriesThatAreAlikeShort) {
 }
 
 // One copy may have the old format still, after a crash.
-TEST_F(WalSizes, RaisesTheFormatOfTheNewestSegmentBeforeItWritesShortEntries) {
+TEST_F(WalSizes, RaisesTheFormatOfTheNewestSegmentOnlyWithItsFirstBatch) {
   start();
   write(1, 3);
-  const std::vector<std::byte> raised = content(0);
+  const auto headers = [&] {
+    std::vector<std::byte> bytes = content(0);
+    bytes.resize(2 * kBlock);
+    return bytes;
+  };
+  const std::vector<std::byte> raised = headers();
   std::vector<std::byte> older(raised.begin(), raised.begin() + store::kSegmentHeaderBytes);
   older[4] = std::byte{1};
   const ByteView checked = ByteView{older}.first(older.size() - 4);
@@ -68,9 +73,11 @@ TEST_F(WalSizes, RaisesTheFormatOfTheNewestSegmentBeforeItWritesShortEntries) {
     stop();
     for (const std::uint64_t offset : copies)
       overwrite(0, offset, older);
+    const std::vector<std::byte> before = content(0);
     start();
-    EXPECT_EQ(last(), LogIndex{3});
-    EXPECT_EQ(content(0), raised);
+    EXPECT_EQ(content(0), before);
+    write(last().value + 1, last().value + 1);
+    EXPECT_EQ(headers(), raised);
   }
 }
 

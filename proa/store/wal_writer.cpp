@@ -156,6 +156,7 @@ Result<std::uint64_t> WalWriter::append(BatchHeader header, const EntryView& ent
 
 /// One write of whole blocks and one sync.
 Result<void> WalWriter::write_batch(BatchHeader& header, wire::ShortenedEntries entries) {
+  if (tail_.has_older_format) PROA_TRY(raise_format());
   header.segment = tail_.segment->header.sequence;
   header.batch = tail_.last_batch + 1;
   header.bytes = entries.bytes;
@@ -185,6 +186,16 @@ Result<void> WalWriter::write_batch(BatchHeader& header, wire::ShortenedEntries 
   tail_.end = next_batch;
   tail_.last_batch = header.batch;
   tail_.last_chain = header.chain;
+  return {};
+}
+
+/// An older version must refuse the segment by its header. Behind a damaged batch it would not
+/// recognise newer ones, and would write over them. Until the first batch it can still use the log.
+Result<void> WalWriter::raise_format() {
+  const Segment& segment = *tail_.segment;
+  PROA_TRY(write_header_copy(segment, 0));
+  PROA_TRY(write_header_copy(segment, segment.header.block_bytes));
+  tail_.has_older_format = false;
   return {};
 }
 

@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <map>
 
+#include "proa/base/checksum.hpp"
+#include "proa/base/detail/byte_order.hpp"
 #include "proa/store/wal.hpp"
 #include "proa/testing/check/log_model.hpp"
 #include "proa/wire/entry_codec.hpp"
@@ -114,7 +116,24 @@ struct WalScript {
   std::vector<Action> steps = {};
   std::vector<Aim> aims = {};
   std::vector<Action> further = {append(1, 700), replace(1, 1, 40)};
+  bool has_format_1 = false;  ///< the header of the only segment, after `before`
 };
+
+/// The offsets are those of docs/storage.md.
+Result<void> lower_format(SimFileSystem& files) {
+  constexpr std::size_t kHeaderBytes = 68;
+  constexpr std::uint64_t kBlockBytes = 4096;
+  PROA_TRY(const auto listed, files.list(kDirectory));
+  PROA_TRY(const auto file, files.open(kDirectory + "/" + listed.at(0).name, OpenMode::write));
+  std::vector<std::byte> header(kHeaderBytes);
+  PROA_TRY(file->read_at(0, header));
+  header[4] = std::byte{1};
+  const ByteView checked = ByteView{header}.first(kHeaderBytes - 4);
+  std::ranges::copy(little_endian(crc32c(checked)), header.end() - 4);
+  PROA_TRY(file->write_at(0, header));
+  PROA_TRY(file->write_at(kBlockBytes, header));
+  return file->sync();
+}
 
 class WalTrace;
 
@@ -166,6 +185,7 @@ class WalTrace final : public Trace {
         if (const auto step = step_for(action, model, serial)) apply(model, *step);
       }
     }
+    if (script_.has_format_1) PROA_TRY(lower_format(*files));
     remember({}, std::move(model));
     return {};
   }
@@ -294,6 +314,10 @@ std::vector<WalScript> scripts() {
       {.name = "wal: append short entries over two blocks",
        .before = {append(2, 100)},
        .steps = {append(3, 1500)}},
+      {.name = "wal: append to a log of format 1",
+       .before = {append(1, 100)},
+       .steps = {append(1, 50)},
+       .has_format_1 = true},
       {.name = "wal: truncate and replace the end",
        .before = {append(2, 100), append(3, 300)},
        .steps = {replace(2, 1, 900), replace(1, 0, 0), append(2, 400)}},

@@ -25,6 +25,7 @@ struct Tail {
   std::uint64_t last_batch = 0;  ///< sequence
   std::uint32_t last_chain = 0;
   bool sealed = false;
+  bool has_older_format = false;  ///< in a copy of its header
 };
 
 struct RecoveredWal {

@@ -36,6 +36,9 @@ struct FoundSegment {
 Result<FoundSegment> find_segment(FileSystem& files, const std::string& directory,
                                   const std::string& name);
 
+/// Writes and syncs the copy of the header at `offset`. The other copy must be valid and durable.
+Result<void> write_header_copy(const Segment& segment, std::uint64_t offset);
+
 /// The bytes at an offset where a batch may begin.
 struct FoundBatch {
   HeaderState state = HeaderState::damaged;  ///< of its header
