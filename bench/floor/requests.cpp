@@ -43,7 +43,9 @@ EntryView decode_request(std::span<const std::byte> request) {
 }
 
 wire::ShortenedEntries add_to_batch(const EntryView& entries, std::vector<iovec>& batch) {
-  wire::ShortenedEntries shortened = wire::shorten(entries);
+  constexpr std::size_t kBlockBytes = 4096;
+  const std::size_t in_last_block = (entries.encoded_bytes() - 1) % kBlockBytes + 1;
+  wire::ShortenedEntries shortened = wire::shorten(entries, in_last_block);
   for (const ByteView piece : shortened.pieces) {
     [[maybe_unused]] const volatile std::uint32_t checksum = crc32c(piece);
     batch.push_back({const_cast<std::byte*>(piece.data()), piece.size()});

@@ -55,6 +55,19 @@ TEST_F(WalSizes, StoresEntriesThatAreAlikeShort) {
   EXPECT_EQ(log_->read({{1}, {300}}, SIZE_MAX).value(), entries);
 }
 
+TEST_F(WalSizes, ShortensEntriesOnlyIfThatSavesABlock) {
+  start();
+  const auto stores_whole = [&](const EntryView& entries) {
+    EXPECT_TRUE(log_->write({.entries = entries}));
+    const std::vector<std::byte> stored = content(0);
+    return !std::ranges::search(stored, entries.back().head).empty();
+  };
+  EXPECT_TRUE(stores_whole(commands(1, 16, 256)));
+  EXPECT_EQ(log_->counters().written_bytes, 2 * kBlock);
+  EXPECT_FALSE(stores_whole(commands(17, 15, 256)));
+  EXPECT_EQ(log_->counters().written_bytes, 3 * kBlock);
+}
+
 // One copy may have the old format still, after a crash.
 TEST_F(WalSizes, RaisesTheFormatOfTheNewestSegmentOnlyWithItsFirstBatch) {
   start();

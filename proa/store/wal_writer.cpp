@@ -140,7 +140,9 @@ Result<std::uint64_t> WalWriter::append(BatchHeader header, const EntryView& ent
   if (header.kind != BatchKind::prefix_removal) {
     header.commit_hint = std::min(header.commit_hint, last);
   }
-  wire::ShortenedEntries shortened = wire::shorten(entries);
+  const std::size_t in_last_block =
+      (kBatchHeaderBytes + entries.encoded_bytes() - 1) % tail_.segment->header.block_bytes + 1;
+  wire::ShortenedEntries shortened = wire::shorten(entries, in_last_block);
   PROA_TRY(make_room(kBatchHeaderBytes + shortened.bytes));
   const std::uint64_t offset = tail_.end;
   PROA_TRY(write_batch(header, std::move(shortened)));

@@ -40,10 +40,28 @@ ByteView string_at(ByteView bytes) {
   return bytes.first(size <= bytes.size() ? size : 0);
 }
 
+/// As equal(), without a call: the parts are short, and each entry has several.
+[[gnu::always_inline]] inline bool same(ByteView a, ByteView b) {
+  using Word = std::uint64_t;
+  if (a.size() != b.size()) return false;
+  if (a.size() < sizeof(Word)) {
+    std::byte differs = {};
+    for (std::size_t at = 0; at < a.size(); ++at)
+      differs |= a[at] ^ b[at];
+    return differs == std::byte{};
+  }
+  const auto differs_at = [&](std::size_t at) {
+    return from_big_endian<Word>(a.data() + at) ^ from_big_endian<Word>(b.data() + at);
+  };
+  Word differs = differs_at(a.size() - sizeof(Word));
+  for (std::size_t at = 0; at + sizeof(Word) < a.size(); at += sizeof(Word))
+    differs |= differs_at(at);
+  return differs == 0;
+}
+
 /// Removes `expected` from the start of `bytes`. False: they begin otherwise.
 bool skip(ByteView& bytes, ByteView expected) {
-  if (bytes.size() < expected.size() || !equal(bytes.first(expected.size()), expected))
-    return false;
+  if (bytes.size() < expected.size() || !same(bytes.first(expected.size()), expected)) return false;
   bytes = bytes.subspan(expected.size());
   return true;
 }
@@ -68,8 +86,14 @@ std::optional<Parts> parts_of(const Entry& entry) {
 }
 
 bool are_alike(const Parts& a, const Parts& b) {
-  return equal(a.before_data.first<kBeforeData>(), b.before_data.first<kBeforeData>()) &&
-         equal(a.after_index, b.after_index);
+  return same(a.before_data.first<kBeforeData>(), b.before_data.first<kBeforeData>()) &&
+         same(a.after_index, b.after_index);
+}
+
+bool is_worth_shortening(const EntryView& entries, std::size_t saving_min) {
+  if (entries.empty() || entries.encoded_bytes() >= entries.size() * kDataApartMin) return false;
+  const std::size_t beside_data = entries.back().encoded_size() - entries.back().data.size();
+  return (entries.size() - 1) * beside_data >= saving_min;
 }
 
 void add(ShortenedEntries& to, ByteView bytes) {
@@ -117,11 +141,11 @@ Result<void> write_expanded(ByteView shortened, LogIndex index, Writer& out) {
 
 }  // namespace
 
-ShortenedEntries shorten(const EntryView& entries) {
+[[gnu::flatten]] ShortenedEntries shorten(const EntryView& entries, std::size_t saving_min) {
   constexpr std::size_t kUsualPieces = 4;  // the log adds a header and zeros
   ShortenedEntries result;
   result.pieces.reserve(kUsualPieces);
-  if (entries.encoded_bytes() >= entries.size() * kDataApartMin) {
+  if (!is_worth_shortening(entries, saving_min)) {
     entries.for_each_piece([&](ByteView piece) { add(result, piece); });
     return result;
   }

@@ -17,9 +17,10 @@ struct ShortenedEntries {
   std::unique_ptr<std::byte[]> strings = {};
 };
 
-/// The result is valid as long as `entries` are. If their mean size is kDataApartMin or more, all
-/// stay whole: the copies would cost more than they save.
-ShortenedEntries shorten(const EntryView& entries);
+/// The result is valid as long as `entries` are. All stay whole if the caller gains nothing: judged
+/// by the last entry, fewer than `saving_min` bytes would be saved. They also stay whole if their
+/// mean size is kDataApartMin or more: the copies would cost more than they save.
+ShortenedEntries shorten(const EntryView& entries, std::size_t saving_min = 1);
 
 /// Returns exactly the encoded entries that shorten() was given; the first has the index `first`.
 /// Errors: protocol_error.

@@ -107,6 +107,14 @@ TEST(ShortEntries, ALargeCommandIsNotCopiedForAFewSmallOnes) {
   EXPECT_EQ(expand(stored, {1}).value().data(), stored.data());
 }
 
+TEST(ShortEntries, StayWholeIfThatSavesTooLittle) {
+  const EntryView entries = encode(commands({1}, {"a", "b", "c"}));
+  const std::size_t whole = entries.encoded_bytes();
+  const std::size_t saving = whole - shorten(entries).bytes;
+  EXPECT_EQ(shorten(entries, saving).bytes, whole - saving);
+  EXPECT_EQ(shorten(entries, saving + entries.size() * 3).bytes, whole);
+}
+
 TEST(ShortEntries, RefusesAShortEntryWithoutAPattern) {
   const std::string short_entry = std::string{"\xa1"} + "b";
   EXPECT_THAT(expanded(short_entry, {1}), HasSubstr("an entry cannot be decoded"));

@@ -313,7 +313,7 @@ std::vector<WalScript> scripts() {
        .steps = {append(2, 2200), append(1, 50)}},
       {.name = "wal: append short entries over two blocks",
        .before = {append(2, 100)},
-       .steps = {append(3, 1500)}},
+       .steps = {append(5, 1580)}},
       {.name = "wal: append to a log of format 1",
        .before = {append(1, 100)},
        .steps = {append(1, 50)},
