@@ -34,9 +34,9 @@ struct DiskParts {
 /// writes nothing more. Threads: the loop.
 class LogWriter {
  public:
-  /// From this size on, sending a leader's entries takes longer than waking another thread. So that
-  /// thread writes them meanwhile.
-  static constexpr std::size_t kLargeWriteMin = std::size_t{32} << 10;
+  /// From this size on, another thread writes a leader's entries while the loop sends them. For a
+  /// smaller write, waking that thread and sharing the entries with it costs more than it gains.
+  static constexpr std::size_t kLargeWriteMin = std::size_t{128} << 10;
 
   /// All of these must outlive the writer.
   struct Surroundings {
