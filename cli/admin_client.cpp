@@ -108,6 +108,13 @@ Result<SharedBytes> AdminClient::call(const ServerAddress& to, server::CallKind 
   return promise.get_future().get();
 }
 
+/// A call that times out ends all others of its connection. So one that is no longer needed must
+/// not stay open.
+void AdminClient::close(const ServerAddress& to) {
+  Fn<void()> end = [&] { clients_.erase(to); };
+  runtime_->run_on_loop(end);
+}
+
 void AdminClient::wait(Duration time) {
   std::promise<void> over;
   Fn<void()> start = [&] {
@@ -129,7 +136,6 @@ Result<server::ServerStatus> AdminClient::any_status() {
   const auto ask = [&](const ServerAddress& endpoint) {
     std::promise<Answer> promise;
     calls.push_back(promise.get_future().share());
-    // The call may end after this function has returned.
     begin(endpoint, server::CallKind::status, {}, kStatusLimit,
           [promise = std::move(promise), runtime = runtime_.get(),
            began = now()](const Result<SharedBytes>& answer) mutable {
@@ -139,6 +145,9 @@ Result<server::ServerStatus> AdminClient::any_status() {
   while (true) {
     const auto open = std::find_if(calls.rbegin(), calls.rend(), is_open);
     if (const auto found = std::ranges::find_if(calls, knows_members); found != calls.end()) {
+      for (std::size_t which = 0; which < calls.size(); ++which) {
+        if (is_open(calls[which])) close({endpoints_[which]});
+      }
       const auto endpoint = endpoints_.begin() + (found - calls.begin());
       std::rotate(endpoints_.begin(), endpoint, endpoint + 1);
       return found->get().status;

@@ -26,9 +26,10 @@ class AdminClient {
   AdminClient(const AdminClient&) = delete;
   AdminClient& operator=(const AdminClient&) = delete;
 
-  /// Status of the first endpoint that has a configuration, which is the first one asked from then
-  /// on. A silent endpoint delays the next one by 200 ms. If none has a configuration, the status
-  /// of the first endpoint that answers. Errors: peer_unreachable, with the reason of each one.
+  /// Status of the first endpoint that answers with a configuration, which is the first one asked
+  /// from then on. A silent endpoint delays the next one by 200 ms. If none has a configuration,
+  /// the status of the first endpoint that answers. Errors: peer_unreachable, with the reason of
+  /// each one.
   Result<server::ServerStatus> any_status();
   Result<server::ServerStatus> status_at(const ServerAddress& address);
   /// Asks all at the same time. The results have the order of `addresses`.
@@ -53,6 +54,7 @@ class AdminClient {
 
   void begin(const ServerAddress& to, server::CallKind kind, const SharedBytes& body,
              Duration limit, CallClient::Done done);
+  void close(const ServerAddress& to);
 
   std::shared_ptr<AsioRuntime> runtime_;
   std::shared_ptr<StreamLayer> streams_;

@@ -28,8 +28,8 @@ std::shared_ptr<ClusterOptions> add_cluster_options(CLI::App& command) {
   auto options = std::make_shared<ClusterOptions>();
   command
       .add_option("--endpoint", options->endpoints,
-                  "servers of the cluster, by their address in --cluster; the first that knows "
-                  "the members is used")
+                  "servers of the cluster, by their address in --cluster; the first that answers "
+                  "with the members is used")
       ->type_name("HOST:PORT,...")
       ->envname("PROA_ENDPOINT")
       ->capture_default_str();
