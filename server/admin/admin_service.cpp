@@ -81,7 +81,7 @@ void answer_change(const std::shared_ptr<Context>& context, CallKind kind, Chang
 }
 
 /// A joining server and an operator may ask for the same vote. A second Raft::add_voter would end
-/// the first as a demotion does, and its caller could not tell the two apart. So they share one.
+/// the first with an error. So they share one, with the `based_on` of the first.
 Future<LogIndex> add_voter(const std::shared_ptr<Context>& context, Server server,
                            LogIndex based_on) {
   const std::pair vote{server.id, server.address};

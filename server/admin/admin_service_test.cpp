@@ -17,7 +17,8 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
 testing::SimClusterOptions options() {
-  testing::SimClusterOptions options{.seed = 1, .servers = 1, .wire = testing::Wire::bytes};
+  testing::SimClusterOptions options{
+      .seed = 1, .servers = 2, .founders = 1, .wire = testing::Wire::bytes};
   options.config.forward_to_leader = true;  // for ProcessParts::call_server
   options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
   options.make_service = [](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
@@ -47,7 +48,8 @@ class WaitingVote : public ::testing::Test {
   void call(CallKind kind, const SharedBytes& body) {
     Fn<void()> task = [&] {
       client->call(static_cast<std::uint8_t>(kind), body, 1h, [this](Result<SharedBytes> answer) {
-        if (!answer) errors.push_back(answer.error().code);
+        answer ? answers.push_back(std::string{text_of(*answer)})
+               : errors.push_back(answer.error().code);
       });
     };
     runtime->run_on_loop(task);
@@ -58,6 +60,7 @@ class WaitingVote : public ::testing::Test {
     call(CallKind::add, CallWriter{}.u64(0).server(added).take());
   }
 
+  std::vector<std::string> answers;
   std::vector<Errc> errors;
   testing::SimCluster cluster{options()};
   std::shared_ptr<testing::SimRuntime> runtime = std::make_shared<testing::SimRuntime>(
@@ -67,6 +70,19 @@ class WaitingVote : public ::testing::Test {
                                    cluster.server(0).address, CallOptions{});
 };
 
+TEST_F(WaitingVote, AnswersBothCallsOnceTheServerHasCaughtUp) {
+  cluster.cut(0, 1, testing::CutMode::drop);
+  for (int calls = 0; calls < 2; ++calls)
+    call(CallKind::add, CallWriter{}.u64(0).server(cluster.server(1)).take());
+  EXPECT_THAT(answers, IsEmpty());
+
+  cluster.heal_links();
+  ASSERT_TRUE(cluster.run_for(30s));
+  const LogIndex index = cluster.raft(0)->status().latest_configuration.index;
+  const std::string answer{text_of(CallWriter{}.u64(index.value).take())};
+  EXPECT_THAT(answers, ElementsAre(answer, answer));
+}
+
 TEST_F(WaitingVote, IsSharedByTwoCallsUntilADemotionEndsBoth) {
   ask_for_vote();
   ask_for_vote();
@@ -74,6 +90,14 @@ TEST_F(WaitingVote, IsSharedByTwoCallsUntilADemotionEndsBoth) {
 
   call(CallKind::demote, CallWriter{}.u64(0).text("new").take());
   EXPECT_THAT(errors, ElementsAre(Errc::configuration_changed, Errc::configuration_changed));
+}
+
+TEST_F(WaitingVote, BeginsAgainAfterItHasEnded) {
+  for (std::size_t round = 1; round <= 2; ++round) {
+    ask_for_vote();
+    call(CallKind::demote, CallWriter{}.u64(0).text("new").take());
+    EXPECT_EQ(errors.size(), round);
+  }
 }
 
 TEST_F(WaitingVote, IsEndedByACallWithAnotherAddress) {
