@@ -86,28 +86,32 @@ class Torture {
   }
 
  private:
-  static Finding stuck(std::string text) {
-    return {.kind = Finding::Kind::stuck, .text = std::move(text)};
-  }
-
   std::optional<Finding> round(std::uint64_t number) {
     std::vector<std::string> addresses;
     for (std::size_t which = 0; which < Servers::kCount; ++which)
       addresses.push_back(servers_.clients(which));
     Clients clients{addresses, "r" + std::to_string(number), random_.next()};
+    const std::optional<std::string> stuck = strike_and_read(number, clients, addresses);
+    if (auto why = clients.history().violation())
+      return Finding{.kind = Finding::Kind::lost_write, .text = *std::move(why)};
+    if (stuck) return Finding{.kind = Finding::Kind::stuck, .text = *stuck};
+    return std::nullopt;
+  }
+
+  /// Returns why the servers are stuck. The history until then may show a lost write all the same.
+  std::optional<std::string> strike_and_read(std::uint64_t number, Clients& clients,
+                                             const std::vector<std::string>& addresses) {
     const auto nemesis_ended = nemesis_.run_until(now() + kRound);
     clients.stop();
-    if (!nemesis_ended) return stuck(nemesis_ended.error().detail);
+    if (!nemesis_ended) return nemesis_ended.error().detail;
     const Instant healed = now();
     for (const std::string& address : addresses)
-      if (auto found = wait_until_it_writes(address, healed)) return stuck(*found);
+      if (auto found = wait_until_it_writes(address, healed)) return found;
     const Duration recovery = now() - healed;
     for (const std::string& address : addresses)
-      if (auto found = clients.read_all(address)) return stuck(*found);
+      if (auto found = clients.read_all(address)) return found;
     report(number, clients.tally(), recovery);
-    const auto why = clients.history().violation();
-    return why ? std::optional{Finding{.kind = Finding::Kind::lost_write, .text = *why}}
-               : std::nullopt;
+    return std::nullopt;
   }
 
   static std::optional<std::string> wait_until_it_writes(const std::string& address,
@@ -180,6 +184,7 @@ int run(Options options) {
     if (!found || found->kind == Finding::Kind::lost_write) break;
     if (found->kind == Finding::Kind::stuck && !options.without_syncs) break;
     std::printf("start %d on port %u: %s\n", start, unsigned{options.port}, found->text.c_str());
+    if (found->kind == Finding::Kind::stuck) ++options.seed;  // the same faults would do it again
     options.port = block_of_ports(::getpid() + start * 37);
     std::filesystem::remove_all(options.directory);  // it names the ports
     std::filesystem::create_directories(options.directory);
