@@ -60,7 +60,7 @@ TEST_F(WalSizes, ShortensEntriesOnlyIfThatSavesABlock) {
   const auto stores_whole = [&](const EntryView& entries) {
     EXPECT_TRUE(log_->write({.entries = entries}));
     const std::vector<std::byte> stored = content(0);
-    return !std::ranges::search(stored, entries.back().head).empty();
+    return text_of(ByteView{stored}).find(text_of(entries.back().head)) != std::string_view::npos;
   };
   EXPECT_TRUE(stores_whole(commands(1, 16, 256)));
   EXPECT_EQ(log_->counters().written_bytes, 2 * kBlock);

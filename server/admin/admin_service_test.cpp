@@ -48,8 +48,8 @@ class WaitingVote : public ::testing::Test {
   void call(CallKind kind, const SharedBytes& body) {
     Fn<void()> task = [&] {
       client->call(static_cast<std::uint8_t>(kind), body, 1h, [this](Result<SharedBytes> answer) {
-        answer ? answers.push_back(std::string{text_of(*answer)})
-               : errors.push_back(answer.error().code);
+        if (!answer) return errors.push_back(answer.error().code);
+        answers.emplace_back(text_of(*answer));
       });
     };
     runtime->run_on_loop(task);

@@ -298,7 +298,7 @@ std::vector<Action> with_recycled() {
   return actions;
 }
 
-std::vector<WalScript> scripts() {
+std::vector<WalScript> scripts_within_a_segment() {
   return {
       {.name = "wal: first start", .steps = {append(1, 300)}},
       {.name = "wal: append",
@@ -330,6 +330,11 @@ std::vector<WalScript> scripts() {
       {.name = "wal: restart further on and back",
        .before = {append(4, 200)},
        .steps = {restart(20, 1, 800), append(1, 600), restart(2, 0, 0), append(1, 300)}},
+  };
+}
+
+std::vector<WalScript> scripts_over_segments() {
+  return {
       {.name = "wal: roll into a new segment",
        .before = filled_up_to(1, false),
        .steps = {append(1, 900), append(1, 700), kPrepare},
@@ -365,8 +370,10 @@ std::vector<WalScript> scripts() {
 
 Traces wal_traces(std::size_t sector_bytes) {
   Traces traces;
-  for (WalScript& script : scripts())
-    traces.push_back(std::make_unique<WalTrace>(std::move(script), sector_bytes));
+  for (const auto& scripts : {scripts_within_a_segment(), scripts_over_segments()}) {
+    for (const WalScript& script : scripts)
+      traces.push_back(std::make_unique<WalTrace>(script, sector_bytes));
+  }
   return traces;
 }
 
