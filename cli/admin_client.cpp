@@ -108,8 +108,7 @@ Result<SharedBytes> AdminClient::call(const ServerAddress& to, server::CallKind 
   return promise.get_future().get();
 }
 
-/// A call that times out ends all others of its connection. So one that is no longer needed must
-/// not stay open.
+/// Ends the open calls to `to`. If one of them timed out later, it would also end newer calls.
 void AdminClient::close(const ServerAddress& to) {
   Fn<void()> end = [&] { clients_.erase(to); };
   runtime_->run_on_loop(end);
