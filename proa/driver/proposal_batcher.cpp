@@ -42,7 +42,9 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
     round_time_ =
         round_time_ == Duration{} ? now - round.began : (round_time_ * 7 + (now - round.began)) / 8;
     committed += round.commands;
-    splitting_.on_committed({.began = round.began, .commands = round.commands}, now);
+    const Trials::Round measured = {.began = round.began, .commands = round.commands};
+    if (!splitting_.splits()) pausing_.on_committed(measured, now);  // split rounds rarely pause
+    splitting_.on_committed(measured, now);
     uncommitted_.pop_front();
   }
   const bool two_take_turns = committed == 1 && waiting == 1;
@@ -53,14 +55,12 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
 void ProposalBatcher::on_lost_leadership() {
   uncommitted_.clear();
   splitting_ = {};
+  pausing_ = {};
   cancel_pause();
 }
 
 void ProposalBatcher::begin_pause(Instant now, std::size_t expected) {
-  if (rounds_without_pause_ > 0) {
-    --rounds_without_pause_;
-    return;
-  }
+  if (!pausing_.pauses()) return;
   paused_ = false;
   expected_ = expected;
   pause_ends_ = now + std::min(round_time_ / 2, kPauseMax);
@@ -68,11 +68,7 @@ void ProposalBatcher::begin_pause(Instant now, std::size_t expected) {
 
 void ProposalBatcher::end_pause(std::size_t commands) {
   if (expected_ == 0) return;
-  if (paused_) misses_ = commands < expected_ ? misses_ + 1 : 0;
-  if (misses_ >= kMissesMax) {
-    misses_ = 0;
-    rounds_without_pause_ = kRoundsWithoutPause;
-  }
+  if (paused_) pausing_.on_pause_ended(commands >= expected_);
   cancel_pause();
 }
 

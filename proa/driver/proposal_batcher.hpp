@@ -5,6 +5,7 @@
 
 #include "proa/base/ids.hpp"
 #include "proa/base/time.hpp"
+#include "proa/driver/round_pausing.hpp"
 #include "proa/driver/round_splitting.hpp"
 
 namespace proa::driver {
@@ -12,15 +13,13 @@ namespace proa::driver {
 /// Decides when a leader takes waiting proposals from the inbox. One round is uncommitted, or two
 /// with RoundSplitting; proposals that come meanwhile form the next round. With several callers,
 /// the next round waits a short time for as many new proposals as the last had, because callers
-/// often send again at once. Without that pause, callers on other threads would fall into two
-/// alternating half-size rounds. Threads: the loop.
+/// often send again at once (RoundPausing). Without that pause, callers on other threads would fall
+/// into two alternating half-size rounds. Threads: the loop.
 class ProposalBatcher {
  public:
   static constexpr std::size_t kNoRound = SIZE_MAX;
   /// A pause lasts until the callers have sent, but at most half as long as a round.
   static constexpr Duration kPauseMax = std::chrono::milliseconds{2};
-  static constexpr unsigned kMissesMax = 4;  ///< pauses in a row that ended with too few proposals
-  static constexpr unsigned kRoundsWithoutPause = 256;  ///< after that many misses
 
   /// The number of waiting proposals that a round needs; kNoRound: none may begin.
   std::size_t proposals_min(Instant now) const;
@@ -52,12 +51,11 @@ class ProposalBatcher {
 
   std::deque<Round> uncommitted_;
   RoundSplitting splitting_;
+  RoundPausing pausing_;
   Duration round_time_ = {};  ///< moving average
   std::size_t expected_ = 0;  ///< commands that the pause waits for; 0: there is no pause
   Instant pause_ends_ = Instant::never();
   bool paused_ = false;
-  unsigned misses_ = 0;
-  unsigned rounds_without_pause_ = 0;  ///< still to come
 };
 
 }  // namespace proa::driver

@@ -63,21 +63,24 @@ TEST_F(RoundsOfALeader, WaitAfterASingleCommandIfAnotherOneWaits) {
   EXPECT_EQ(batcher.proposals_min(now + 2ms), 2U);
 }
 
-TEST_F(RoundsOfALeader, StopPausingForAWhileAfterRepeatedMisses) {
-  round(8);
-  for (unsigned i = 0; i < ProposalBatcher::kMissesMax; ++i) {
-    EXPECT_EQ(batcher.proposals_min(now), 8U);
+TEST_F(RoundsOfALeader, StopPausingIfThePausesGetTooFewCommands) {
+  for (std::size_t i = 0; i < RoundPausing::kPeriodRounds; ++i) {
     batcher.pause();
-    round(2);  // fewer than expected
-    round(8);  // as many as expected, without a pause
+    round(100 - i);
   }
-  unsigned without = 0;
-  while (batcher.proposals_min(now) == 1) {
-    ++without;
-    round(8);
+  EXPECT_EQ(batcher.proposals_min(now), 1U);
+
+  batcher.on_lost_leadership();
+  round(100);
+  EXPECT_EQ(batcher.proposals_min(now), 100U);
+}
+
+TEST_F(RoundsOfALeader, GoOnPausingIfThePausesGetAllCommands) {
+  for (std::size_t i = 0; i < RoundPausing::kPeriodRounds; ++i) {
+    batcher.pause();
+    round(100);
   }
-  EXPECT_GE(without, ProposalBatcher::kRoundsWithoutPause / 2);
-  EXPECT_LE(without, ProposalBatcher::kRoundsWithoutPause);
+  EXPECT_EQ(batcher.proposals_min(now), 100U);
 }
 
 TEST_F(RoundsOfALeader, AreTwoWithHalfOfTheCommandsEachWhileTheyAreSplit) {
