@@ -18,6 +18,7 @@ struct MemberView {
   bool is_behind = false;        ///< see mark_behind
 
   bool has_own_data() const { return status && status->id == server.id && !has_diverged; }
+  bool is_full() const { return status && status->waits_for == server::kDiskSpace; }
   /// Whether this member answers, with its own data, runs Raft and keeps up.
   bool takes_part() const {
     return has_own_data() && status->raft.role != Role::shutdown &&

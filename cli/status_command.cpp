@@ -19,7 +19,8 @@ std::string_view verdict(const ClusterView& view) {
   if (!view.waits_for.empty() || view.members.empty()) return "FOUNDING";
   if (!view.has_quorum()) return "NO QUORUM";
   if (!view.leader) return "NO LEADER";
-  const bool all = std::ranges::all_of(view.members, &MemberView::takes_part);
+  const bool all = std::ranges::all_of(view.members, &MemberView::takes_part) &&
+                   std::ranges::none_of(view.members, &MemberView::is_full);
   return all ? "HEALTHY" : "DEGRADED";
 }
 
@@ -47,7 +48,8 @@ std::string state_of(const MemberView& member) {
   if (!member.status) return "unreachable";
   if (member.has_diverged) return "diverged";
   if (member.is_behind) return "behind";
-  return member.status->id == member.server.id ? "healthy" : "replaced";
+  if (member.status->id != member.server.id) return "replaced";
+  return member.is_full() ? "full" : "healthy";
 }
 
 std::string contact_of(const MemberView& member) {

@@ -31,6 +31,7 @@ ServerStatus status_of(const ServerInfo& info, const Status& raft, Instant now) 
                       .phase = ServerStatus::Phase::running,
                       .client_address = info.client_address,
                       .raft = raft};
+  if (info.logs != nullptr && info.logs->is_full()) status.waits_for = kDiskSpace;
   if (raft.last_contact) {
     const Duration age = now - *raft.last_contact;
     status.contact_milliseconds =

@@ -13,8 +13,9 @@ namespace proa::server {
 struct ServerInfo {
   ServerId id = {};
   std::string version = {};
-  std::string cluster = {};         ///< the list it was started with
-  std::string client_address = {};  ///< where Redis clients connect
+  std::string cluster = {};                   ///< the list it was started with
+  std::string client_address = {};            ///< where Redis clients connect
+  std::shared_ptr<const LogStore> logs = {};  ///< may be absent
 };
 
 /// Answers the calls of server/admin/call_kinds.hpp for a running node. `raft` must outlive

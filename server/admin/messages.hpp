@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "proa/model/configuration.hpp"
 #include "proa/node/status.hpp"
@@ -31,13 +32,18 @@ struct Membership {
 SharedBytes encode(const Membership& membership);
 Result<Membership> decode_membership(ByteView bytes);
 
+/// A running server waits for this while LogStore::is_full. Commands of other versions compare the
+/// text, so it must not change.
+constexpr std::string_view kDiskSpace = "space on its disk";
+
 /// What `proa status` shows of one server.
 struct ServerStatus {
   enum class Phase : std::uint8_t { bootstrapping, running };
   ServerId id = {};
   std::string version = {};
   Phase phase = Phase::bootstrapping;
-  std::string waits_for = {};       ///< of bootstrapping: ClusterBootstrap::waits_for
+  /// Of bootstrapping: ClusterBootstrap::waits_for. Of running: kDiskSpace or empty.
+  std::string waits_for = {};
   std::string client_address = {};  ///< where Redis clients connect
   Status raft = {};                 ///< of running; `last_contact` is not sent
   std::optional<std::uint64_t> contact_milliseconds = {};  ///< since `last_contact`

@@ -177,7 +177,8 @@ ServerInfo ServerProcess::info() const {
   return {.id = data_->identity().id(),
           .version = kVersion,
           .cluster = to_string(settings_.cluster),
-          .client_address = client_port_->local_address().value};
+          .client_address = client_port_->local_address().value,
+          .logs = data_->storage().logs};
 }
 
 /// Errors: invalid_config, for settings out of their bounds.

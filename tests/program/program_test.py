@@ -461,6 +461,7 @@ class FullDisk(ProgramTest):
         with self.assertRaisesRegex(RedisError, "disk of the leader is full"):
             client("SET", "k", "v")
         self.assertEqual(client("STRLEN", acknowledged[-1]), 8000)
+        self.assertEqual(self.verdict_and_state(), ("DEGRADED", "full"))
 
         self.assertEqual(self.one.stop("n1"), OK)
         client = self.start_and_lead()
@@ -468,8 +469,13 @@ class FullDisk(ProgramTest):
 
         self.disk.empty()
         self.assertEqual(FailingDisk.write_until_acknowledged(client, "k", "v"), "OK")
+        self.assertEqual(self.verdict_and_state(), ("HEALTHY", "healthy"))
         for key in acknowledged:
             self.assertEqual(client("STRLEN", key), 8000)
+
+    def verdict_and_state(self):
+        facts = json.loads(self.one.run("status", "--json").stdout)
+        return facts["cluster"]["verdict"], facts["servers"][0]["state"]
 
     @staticmethod
     def write_until_refused(client):
