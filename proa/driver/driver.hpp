@@ -142,6 +142,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
 
   // driver_calls.cpp
   void take(Call call);
+  void note_read();
   void restore(RestoreCall call);
 
   // driver_followers.cpp

@@ -21,8 +21,13 @@ void Driver::take_calls() {
     reads = reads || is_read(call);
     take(std::move(call));
   }
-  if (reads) writer_.reads().on_read(parts_.runtime->now());
+  if (reads) note_read();
   request_turn();
+}
+
+void Driver::note_read() {
+  writer_.reads().on_read(parts_.runtime->now());
+  if (core_.leads() && applier_.applied() < view_.last_log.index) writer_.reads().on_overlap();
 }
 
 void Driver::take(Call call) {

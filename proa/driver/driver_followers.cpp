@@ -97,7 +97,7 @@ void Driver::read_index_for(const ServerId& follower, LogIndex committed, OnInde
     done(fail(other_data_error("it has committed index " + to_string(committed) + " of " +
                                to_string(*index))));
   };
-  writer_.reads().on_read(parts_.runtime->now());
+  note_read();
   callers_.read_index_for_follower(index_for(follower, committed, std::move(checked)));
 }
 

@@ -31,6 +31,24 @@ TEST(ReadLoad, LeavesQuickWritesOnTheLoop) {
   EXPECT_FALSE(load.write_delays_reads(kStart));
 }
 
+TEST(ReadLoad, KeepsTheNextQuickWritesFromTheLoopAfterAnOverlap) {
+  ReadLoad load = after_writes_of(300us);
+  load.on_read(kStart);
+  load.on_overlap();
+  for (unsigned write = 0; write < ReadLoad::kWritesOfOverlap; ++write) {
+    EXPECT_TRUE(load.write_delays_reads(kStart));
+    load.on_written(300us);
+  }
+  EXPECT_FALSE(load.write_delays_reads(kStart));
+}
+
+TEST(ReadLoad, LeavesWritesToMemoryOnTheLoop) {
+  ReadLoad load = after_writes_of(20us);
+  load.on_read(kStart);
+  load.on_overlap();
+  EXPECT_FALSE(load.write_delays_reads(kStart));
+}
+
 TEST(ReadLoad, OfAFollowerShowsInHeartbeatsThatComeEarly) {
   ReadLoad load = after_writes_of(1ms);
   load.on_heartbeat(kStart, 1s);
