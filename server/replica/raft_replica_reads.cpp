@@ -62,10 +62,12 @@ void RaftReplica::retry_read(PendingReads reads, Error why) {
 
 /// `now`: by the clock of the leader.
 void RaftReplica::read_once_applied(LogIndex index, WallTime now, PendingReads reads) {
+  const Status status = raft().status();
+  const bool is_checked = !reads.term;  // otherwise the term of the log is checked below
+  if (index <= status.applied_index && is_checked) return answer_from_store(std::move(reads), now);
   // The leader then tells this server of the commit at once, not with its next append. If the call
   // fails, the read only waits longer.
-  if (raft().status().commit_index < index)
-    raft().read_index().then([](const Result<LogIndex>&) {});
+  if (status.commit_index < index) raft().read_index().then([](const Result<LogIndex>&) {});
   const Duration left = std::max(reads.deadline - parts_.runtime->now(), kRetryPauseMax);
   raft().wait_applied(index).within(left).then(
       [weak = weak_from_this(), now, reads = std::move(reads)](Result<LogIndex> applied) mutable {
