@@ -117,7 +117,8 @@ class WaitingEndpoint(CommandTest):
     def test_the_lost_member_is_removed(self) -> None:
         removed = self.servers.change("member", "remove", self.lost["id"])
         self.assertEqual(removed.returncode, OK, removed.stderr)
-        self.assertNotIn("n1", members(self.servers))
+        # The waiting server may have joined since, with the same name.
+        self.assertNotIn(self.lost["id"], [member["id"] for member in members(self.servers).values()])
 
     def test_the_lost_member_is_replaced(self) -> None:
         added = self.servers.change("member", "add", self.lost["address"])
