@@ -91,6 +91,7 @@ void CallForwarder::take_back() {
       around_.callers.take(std::move(std::get<ReadIndexCall>(request.call)));
     }
   }
+  around_.callers.request_reads();
 }
 
 void CallForwarder::fail_overdue(Instant now, const std::optional<Server>& leader) {

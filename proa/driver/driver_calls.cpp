@@ -21,6 +21,7 @@ void Driver::take_calls() {
     reads = reads || is_read(call);
     take(std::move(call));
   }
+  callers_.request_reads();
   if (reads) note_read();
   request_turn();
 }

@@ -1,6 +1,7 @@
 #include "proa/driver/pending_callers.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -56,16 +57,14 @@ void PendingCallers::take(ChangeCall call) {
 
 void PendingCallers::take(VerifyCall call) {
   if (has_too_many_calls()) return refuse_as_busy(std::move(call.promise), "requests");
-  const core::ProposalId id = open_call(std::move(call.promise));
-  turn_.step(core::ReadRequested{.id = id, .verify_only = true});
+  add_reader(new_reads_.verifying, std::move(call.promise));
 }
 
 void PendingCallers::take(ReadIndexCall call) {
   if (has_too_many_calls() || has_too_many_applied_waits()) {
     return refuse_as_busy(std::move(call.promise), "reads");
   }
-  const core::ProposalId id = open_call(std::move(call.promise));
-  turn_.step(core::ReadRequested{.id = id});
+  add_reader(new_reads_.linearizable, std::move(call.promise));
 }
 
 void PendingCallers::read_index_for_follower(Promise<LogIndex> promise) {
@@ -79,8 +78,26 @@ void PendingCallers::take(ReadCall call) {
     return refuse({std::move(call.query)}, busy_error("too many reads wait already"));
   }
   if (call.level == ReadLevel::stale) return queries_.add({}, std::move(call.query));
-  const core::ProposalId id = open_call(std::move(call.query));
-  turn_.step(core::ReadRequested{.id = id, .unconfirmed = call.level == ReadLevel::leader});
+  add_reader(call.level == ReadLevel::leader ? new_reads_.unconfirmed : new_reads_.linearizable,
+             std::move(call.query));
+}
+
+void PendingCallers::add_reader(Readers& to, CallWaiter reader) {
+  to.push_back(std::move(reader));
+  ++reads_count_;
+}
+
+void PendingCallers::request_reads() {
+  request(new_reads_.linearizable, {});
+  request(new_reads_.unconfirmed, {.unconfirmed = true});
+  request(new_reads_.verifying, {.verify_only = true});
+}
+
+void PendingCallers::request(Readers& readers, core::ReadRequested read) {
+  if (readers.empty()) return;
+  read.id = new_ids();
+  reads_.emplace(read.id, std::exchange(readers, {}));
+  turn_.step(read);
 }
 
 void PendingCallers::take(TransferCall call) {
@@ -103,8 +120,11 @@ void PendingCallers::take(WaitAppliedCall call) {
 }
 
 void PendingCallers::await_applied(LogIndex index, Promise<LogIndex> promise, Outcome if_failed) {
-  applied_waits_.emplace(index, AppliedWait{std::move(promise), if_failed});
-  applied_up_to(applied_);
+  if (applied_ < index) {
+    applied_waits_.emplace(index, AppliedWait{std::move(promise), if_failed});
+    return;
+  }
+  turn_.at_turn_end([index, promise = std::move(promise)]() mutable { promise.complete(index); });
 }
 
 void PendingCallers::take(WaitLeaderCall call) {
@@ -115,9 +135,16 @@ void PendingCallers::take(WaitLeaderCall call) {
 }
 
 void PendingCallers::complete(const core::Completion& completion) {
-  auto found = calls_.extract(completion.first);
-  if (found.empty()) return;
-  std::visit([&](auto& caller) { answer(caller, completion); }, found.mapped());
+  if (auto call = calls_.extract(completion.first)) return answer_any(call.mapped(), completion);
+  auto read = reads_.extract(completion.first);
+  if (read.empty()) return;
+  reads_count_ -= read.mapped().size();
+  for (CallWaiter& reader : read.mapped())
+    answer_any(reader, completion);
+}
+
+void PendingCallers::answer_any(CallWaiter& waiter, const core::Completion& completion) {
+  std::visit([&](auto& caller) { answer(caller, completion); }, waiter);
 }
 
 void PendingCallers::answer(Promise<void>& promise, const core::Completion& completion) {
@@ -170,9 +197,7 @@ void PendingCallers::applied_up_to(LogIndex applied) {
   applied_ = std::max(applied_, applied);
   while (!applied_waits_.empty() && applied_waits_.begin()->first <= applied_) {
     auto wait = applied_waits_.extract(applied_waits_.begin());
-    turn_.at_turn_end([index = wait.key(), promise = std::move(wait.mapped().promise)]() mutable {
-      promise.complete(index);
-    });
+    await_applied(wait.key(), std::move(wait.mapped().promise));
   }
 }
 
@@ -239,8 +264,14 @@ void PendingCallers::refuse(Queries::All queries, const Error& error) {
 }
 
 void PendingCallers::fail_calls() {
-  turn_.at_turn_end([calls = std::exchange(calls_, {})]() mutable {
-    for (auto& [id, caller] : calls)
+  std::vector<CallWaiter> all;
+  for (auto& [id, caller] : std::exchange(calls_, {}))
+    all.push_back(std::move(caller));
+  for (auto& [id, readers] : std::exchange(reads_, {}))
+    std::ranges::move(readers, std::back_inserter(all));
+  reads_count_ = 0;
+  turn_.at_turn_end([all = std::move(all)]() mutable {
+    for (CallWaiter& caller : all)
       std::visit([](auto& waiter) { fail_after_stop(waiter); }, caller);
   });
   fail_applied_waits(shutdown_error(Outcome::not_executed));

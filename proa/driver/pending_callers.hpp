@@ -24,7 +24,7 @@ class PendingCallers {
 
   PendingEntries& entries() { return entries_; }
   const PendingEntries& entries() const { return entries_; }
-  std::size_t open_calls() const { return calls_.size() + queries_.open(); }
+  std::size_t open_calls() const { return calls_.size() + reads_count_ + queries_.open(); }
   std::size_t applied_waits() const { return applied_waits_.size(); }
   std::size_t leader_waits() const { return leader_waits_.size(); }
 
@@ -34,15 +34,20 @@ class PendingCallers {
   // Each keeps the caller and gives the call to the core. Beyond a limit it refuses with
   // Errc::busy.
   void take(ChangeCall call);
-  void take(VerifyCall call);
-  void take(ReadIndexCall call);
   /// As take(ReadIndexCall), without a wait for this state machine: the follower has its own.
   void read_index_for_follower(Promise<LogIndex> promise);
-  void take(ReadCall call);
   void take(TransferCall call);
   void take(BootstrapCall call);
   void take(WaitAppliedCall call);
   void take(WaitLeaderCall call);
+  // These keep the caller, and request_reads must follow.
+  void take(VerifyCall call);
+  void take(ReadIndexCall call);
+  void take(ReadCall call);
+  /// Gives the core one request for all new reads of a kind. Each of them began before this
+  /// request, so its answer holds for all.
+  void request_reads();
+
   /// Completes the promise with `index` once the state machine has everything up to it. If this
   /// server does not get there, the outcome is `if_failed`.
   void await_applied(LogIndex index, Promise<LogIndex> promise,
@@ -77,12 +82,17 @@ class PendingCallers {
   using CallWaiter =
       std::variant<Promise<LogIndex>, Promise<void>, std::shared_ptr<Query>, FollowerRead>;
 
+  using Readers = std::vector<CallWaiter>;
+
   struct AppliedWait {
     Promise<LogIndex> promise;
     Outcome if_failed = Outcome::not_executed;
   };
 
   core::ProposalId open_call(CallWaiter waiter);
+  void add_reader(Readers& to, CallWaiter reader);
+  void request(Readers& readers, core::ReadRequested read);
+  void answer_any(CallWaiter& waiter, const core::Completion& completion);
   void fail_entries(std::vector<PendingEntries::Open> entries, const Error& error);
   template <class T>
   void refuse_as_busy(Promise<T> promise, const char* kind);
@@ -100,6 +110,13 @@ class PendingCallers {
   core::ProposalId next_id_ = {1};
   PendingEntries entries_;
   std::map<core::ProposalId, CallWaiter> calls_;
+  struct {
+    Readers linearizable;
+    Readers unconfirmed;
+    Readers verifying;
+  } new_reads_;
+  std::map<core::ProposalId, Readers> reads_;  ///< that the core has got
+  std::size_t reads_count_ = 0;                ///< callers in new_reads_ and reads_
   std::multimap<LogIndex, AppliedWait> applied_waits_;
   std::vector<Promise<Server>> leader_waits_;
   LogIndex applied_ = {};

@@ -22,6 +22,7 @@ TEST_F(PendingCaller, GetsTheResponseToItsEntryAtTheEndOfTheTurn) {
 // Thesis §6.4: the core confirms the index, then the state machine must reach it.
 TEST_F(PendingCaller, OfAReadIndexWaitsForTheCoreAndThenForTheStateMachine) {
   callers.take(ReadIndexCall{caller<LogIndex>("read")});
+  callers.request_reads();
   const core::ProposalId id = turn.take<core::ReadRequested>().id;
   callers.complete({.first = id, .index = {5}});
   callers.applied_up_to({4});
@@ -32,8 +33,68 @@ TEST_F(PendingCaller, OfAReadIndexWaitsForTheCoreAndThenForTheStateMachine) {
   EXPECT_EQ(answered(), "read:ok");
 }
 
+struct PendingReads : PartsOfADriver {
+  void read(ReadLevel level, std::string name) {
+    const auto nothing = [] {};
+    callers.take(ReadCall{.level = level,
+                          .query = std::make_shared<QueryOf<decltype(nothing)>>(
+                              nothing, caller<void>(std::move(name)))});
+  }
+  std::string complete(core::ProposalId id) {
+    callers.complete({.first = id});
+    queries.start_next({});
+    settle();
+    return answered();
+  }
+};
+
+TEST_F(PendingReads, ShareOneRequestWithThoseOfTheirKind) {
+  read(ReadLevel::linearizable, "a");
+  read(ReadLevel::leader, "b");
+  callers.take(VerifyCall{caller<void>("c")});
+  callers.take(ReadIndexCall{caller<LogIndex>("d")});
+  read(ReadLevel::linearizable, "e");
+  callers.request_reads();
+  EXPECT_EQ(callers.open_calls(), 5U);
+
+  const auto linearizable = turn.take<core::ReadRequested>();
+  const auto unconfirmed = turn.take<core::ReadRequested>();
+  const auto verifying = turn.take<core::ReadRequested>();
+  EXPECT_TRUE(turn.inputs.empty());
+  EXPECT_FALSE(linearizable.unconfirmed || linearizable.verify_only);
+  EXPECT_TRUE(unconfirmed.unconfirmed);
+  EXPECT_TRUE(verifying.verify_only);
+  EXPECT_EQ(complete(unconfirmed.id), "b:ok");
+  EXPECT_EQ(complete(verifying.id), "c:ok");
+  EXPECT_EQ(complete(linearizable.id), "d:ok a:ok e:ok");
+  EXPECT_EQ(callers.open_calls(), 0U);
+}
+
+// A write may have been acknowledged between the two.
+TEST_F(PendingReads, NeverShareARequestThatIsOlderThanThey) {
+  read(ReadLevel::linearizable, "first");
+  callers.request_reads();
+  read(ReadLevel::linearizable, "second");
+  callers.request_reads();
+  EXPECT_EQ(complete(turn.take<core::ReadRequested>().id), "first:ok");
+  EXPECT_EQ(complete(turn.take<core::ReadRequested>().id), "second:ok");
+}
+
+TEST_F(PendingReads, CountOneByOneForTheLimitAndAllFailAtAStop) {
+  for (std::size_t count = 0; count <= kOpenCallsMax; ++count)
+    read(ReadLevel::linearizable, "read");
+  callers.request_reads();
+  turn.end();
+  EXPECT_EQ(answered(), "read:busy");
+  callers.fail_calls();
+  turn.end();
+  EXPECT_EQ(answers, std::vector<std::string>(kOpenCallsMax, "read:shutdown"));
+  EXPECT_EQ(callers.open_calls(), 0U);
+}
+
 TEST_F(PendingCaller, GetsTheErrorOfTheCore) {
   callers.take(VerifyCall{caller<void>("verify")});
+  callers.request_reads();
   callers.take(TransferCall{.promise = caller<void>("transfer")});
   const core::ProposalId verify = turn.take<core::ReadRequested>().id;
   const core::ProposalId transfer = turn.take<core::TransferRequested>().id;

@@ -1,15 +1,18 @@
 #include "proa/driver/queries.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace proa::driver {
 
 void Queries::start_next(LogIndex applied) {
   if (busy_) return;
-  while (!waiting_.empty() && waiting_.begin()->first <= applied && running_.size() < kBatchMax)
-    running_.push_back(waiting_.extract(waiting_.begin()).mapped());
-  if (running_.empty()) return;
+  make_ready(applied);
+  if (ready_.empty()) return;
+  const auto end = ready_.begin() + static_cast<std::ptrdiff_t>(std::min(ready_.size(), kBatchMax));
+  running_.assign(std::move_iterator{ready_.begin()}, std::move_iterator{end});
+  ready_.erase(ready_.begin(), end);
   busy_ = true;
   fsm_lane_.post_short(lane_task(
       runtime_,
@@ -26,11 +29,20 @@ void Queries::start_next(LogIndex applied) {
       lifetime_.guard([this](Ran ran) { finished(ran); })));
 }
 
+void Queries::make_ready(LogIndex applied) {
+  while (!waiting_.empty() && waiting_.begin()->first <= applied) {
+    All& queries = waiting_.begin()->second;
+    waiting_count_ -= queries.size();
+    std::ranges::move(queries, std::back_inserter(ready_));
+    waiting_.erase(waiting_.begin());
+  }
+}
+
 /// The queries that have not run are the first of the next batch.
 void Queries::finished(Ran ran) {
   work_time_ += ran.took;
   for (; running_.size() > ran.queries; running_.pop_back())
-    waiting_.emplace_hint(waiting_.begin(), LogIndex{}, std::move(running_.back()));
+    ready_.push_front(std::move(running_.back()));
   busy_ = false;
   turn_.at_turn_end([done = take_running()] {
     for (const std::shared_ptr<Query>& query : done)
@@ -38,11 +50,19 @@ void Queries::finished(Ran ran) {
   });
 }
 
-Queries::All Queries::take_from(Waiting::iterator first) {
+Queries::All Queries::take_waiting() {
+  make_ready(LogIndex{UINT64_MAX});
+  All all{std::move_iterator{ready_.begin()}, std::move_iterator{ready_.end()}};
+  ready_.clear();
+  return all;
+}
+
+Queries::All Queries::take_after(LogIndex applied) {
+  make_ready(applied);
   All all;
-  for (auto at = first; at != waiting_.end(); ++at)
-    all.push_back(std::move(at->second));
-  waiting_.erase(first, waiting_.end());
+  for (auto& [index, queries] : std::exchange(waiting_, {}))
+    std::ranges::move(queries, std::back_inserter(all));
+  waiting_count_ = 0;
   return all;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <vector>
@@ -24,34 +25,37 @@ class Queries {
   Queries(std::shared_ptr<Runtime> runtime, LaneExecutor& fsm_lane, Turn& turn)
       : runtime_(std::move(runtime)), fsm_lane_(fsm_lane), turn_(turn) {}
 
-  std::size_t open() const { return waiting_.size() + running_.size(); }
+  std::size_t open() const { return waiting_count_ + ready_.size() + running_.size(); }
   std::size_t running() const { return running_.size(); }
   /// Adds a query that needs everything up to `index`.
   void add(LogIndex index, std::shared_ptr<Query> query) {
-    waiting_.emplace(index, std::move(query));
+    waiting_[index].push_back(std::move(query));
+    ++waiting_count_;
   }
   /// Starts the next batch if queries are ready and none are running. The batch may run inline.
   void start_next(LogIndex applied);
-  All take_waiting() { return take_from(waiting_.begin()); }
+  /// Takes all that are not running.
+  All take_waiting();
   /// Takes those that need a greater index.
-  All take_after(LogIndex applied) { return take_from(waiting_.upper_bound(applied)); }
+  All take_after(LogIndex applied);
   /// Takes the callers of a running batch. The queries themselves run on.
   All take_running() { return std::exchange(running_, {}); }
   Duration take_work_time() { return std::exchange(work_time_, {}); }  ///< since the last call
 
  private:
-  using Waiting = std::multimap<LogIndex, std::shared_ptr<Query>>;
   struct Ran {
     std::size_t queries = 0;
     Duration took = {};
   };
-  All take_from(Waiting::iterator first);
+  void make_ready(LogIndex applied);
   void finished(Ran ran);
 
   std::shared_ptr<Runtime> runtime_;
   LaneExecutor& fsm_lane_;
   Turn& turn_;
-  Waiting waiting_;
+  std::map<LogIndex, All> waiting_;  ///< by the index that they need
+  std::size_t waiting_count_ = 0;
+  std::deque<std::shared_ptr<Query>> ready_;  ///< their index is applied; oldest first
   All running_;
   bool busy_ = false;
   Duration work_time_ = {};

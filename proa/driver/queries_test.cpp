@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 struct SlowQueries : PartsOfADriver {
   /// Adds queries of 4 ms, which note their number.
-  void add(int count) {
+  void add(int count, LogIndex needed = {1}) {
     for (int number = 0; number < count; ++number) {
       auto query = [this, number] {
         journal.add(std::to_string(number));
@@ -17,7 +17,7 @@ struct SlowQueries : PartsOfADriver {
         scheduler.run_next();
         return 0;
       };
-      queries.add({1}, std::make_shared<QueryOf<decltype(query)>>(query, caller<int>("read")));
+      queries.add(needed, std::make_shared<QueryOf<decltype(query)>>(query, caller<int>("read")));
     }
   }
   std::string run_batch() {
@@ -42,6 +42,20 @@ TEST_F(SlowQueries, RunAsLongAsTheyHaveWaitedForTheLane) {
   runtime->block_lane_until(Lane::fsm, scheduler.now() + 18ms);
   EXPECT_EQ(run_batch(), "0 1 2 3 4");
   EXPECT_EQ(run_batch(), "5");
+}
+
+TEST_F(SlowQueries, AreTakenBackOnlyIfTheyNeedMoreThanIsApplied) {
+  add(1, {2});
+  add(4);
+  EXPECT_EQ(run_batch(), "0 1 2");
+  add(2);
+  const Queries::All later = queries.take_after({1});
+  const Queries::All others = queries.take_waiting();
+  EXPECT_EQ(later.size(), 1U);
+  EXPECT_EQ(others.size(), 3U);
+  EXPECT_EQ(queries.open(), 0U);
+  callers.refuse(later, {});
+  callers.refuse(others, {});
 }
 
 }  // namespace
