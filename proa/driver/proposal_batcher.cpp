@@ -7,7 +7,8 @@ namespace proa::driver {
 /// A second round waits for a third of the load, so that it is worth its syncs.
 std::size_t ProposalBatcher::proposals_min(Instant now) const {
   if (uncommitted_.empty()) return expected_ > 0 && now < pause_ends_ ? expected_ : 1;
-  return uncommitted_.size() == 1 && splitting_.splits() ? splitting_.load() / 3 : kNoRound;
+  if (uncommitted_.size() > 1 || !splitting_.splits()) return kNoRound;
+  return std::max<std::size_t>(splitting_.load() / 3, 1);
 }
 
 std::size_t ProposalBatcher::proposals_max() const {
@@ -30,9 +31,16 @@ void ProposalBatcher::on_waiting(std::size_t proposals) {
   splitting_.on_open(proposals);
 }
 
-void ProposalBatcher::on_round(Instant now, std::size_t commands, LogIndex last) {
+void ProposalBatcher::on_waiting_bytes(std::size_t bytes) {
+  for (const Round& round : uncommitted_)
+    bytes += round.bytes;
+  splitting_.on_open_bytes(bytes);
+}
+
+void ProposalBatcher::on_round(Instant now, std::size_t commands, LogIndex last,
+                               std::size_t bytes) {
   end_pause(commands);
-  uncommitted_.push_back({.began = now, .commands = commands, .last = last});
+  uncommitted_.push_back({.began = now, .commands = commands, .bytes = bytes, .last = last});
 }
 
 void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size_t waiting) {

@@ -33,7 +33,8 @@ class ProposalBatcher {
 
   /// So many proposals are in no round yet.
   void on_waiting(std::size_t proposals);
-  void on_round(Instant now, std::size_t commands, LogIndex last);
+  void on_waiting_bytes(std::size_t bytes);  ///< of those proposals
+  void on_round(Instant now, std::size_t commands, LogIndex last, std::size_t bytes = 0);
   /// `waiting`: the proposals in the inbox.
   void on_committed(Instant now, LogIndex commit_index, std::size_t waiting = 0);
   void on_lost_leadership();
@@ -44,6 +45,7 @@ class ProposalBatcher {
   struct Round {
     Instant began = {};
     std::size_t commands = 0;
+    std::size_t bytes = 0;
     LogIndex last = {};
   };
   void begin_pause(Instant now, std::size_t expected);

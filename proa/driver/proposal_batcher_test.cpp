@@ -103,6 +103,20 @@ TEST_F(RoundsOfALeader, AreTwoWithHalfOfTheCommandsEachWhileTheyAreSplit) {
   EXPECT_EQ(batcher.proposals_max(), SIZE_MAX);
 }
 
+TEST_F(RoundsOfALeader, AreSplitForTheBytesInTheLogAndInTheInboxTogether) {
+  for (unsigned i = 0; i < RoundSplitting::kPeriodRounds; ++i) {
+    last = last + 1;
+    batcher.on_round(now, 1, last, RoundSplitting::kBytesMin / 2);
+    batcher.on_waiting(1);
+    batcher.on_waiting_bytes(RoundSplitting::kBytesMin / 2);
+    now = now + 1ms;
+    batcher.on_committed(now, last);
+  }
+  batcher.on_round(now, 1, last + 1);
+  EXPECT_EQ(batcher.proposals_min(now), 1U);
+  EXPECT_EQ(batcher.proposals_max(), 1U);
+}
+
 TEST_F(RoundsOfALeader, StartAfreshWhenLeadershipIsLost) {
   batcher.on_round(now, 3, {7});
   batcher.on_lost_leadership();

@@ -20,6 +20,7 @@ Proposer::Proposer(ProposerParts parts, Surroundings around)
 void Proposer::propose(Instant now) {
   if (batcher_.open() > 0) {
     const Inbox::Held waiting = parts_.inbox->held();
+    batcher_.on_waiting_bytes(waiting.bytes);
     batcher_.on_committed(now, around_.core.commit_index(), waiting.proposals);
     if (waiting.bytes >= kRoundBytes) batcher_.cancel_pause();
   }
@@ -101,6 +102,7 @@ EntryView Proposer::encode(const core::OwnEntries& own) {
     entry.index = own.first + position;
     const core::ProposalId id{own.first_proposal.value + position};
     if (Proposal* proposal = submitted(id)) {
+      appended_bytes_ += proposal->bytes();
       entry.data = std::move(proposal->data);
       entry.extensions = std::move(proposal->extensions);
       await(own, entry.index, std::move(proposal->waiter));
@@ -129,7 +131,7 @@ void Proposer::on_appended() {
   const LogIndex last = previous(around_.log_cache.next_index());
   parts_.metrics->add_sample(metric::kRoundEntries, metric_value(appended_));
   times_.on_appended({.begun = taken_at_, .last = last}, now);
-  batcher_.on_round(now, std::exchange(appended_, 0), last);
+  batcher_.on_round(now, std::exchange(appended_, 0), last, std::exchange(appended_bytes_, 0));
 }
 
 bool Proposer::refuse(const core::Completion& completion) {

@@ -89,6 +89,7 @@ class Proposer {
   std::vector<NewEntry> encoded_;    ///< in this turn; their commands are freed after the sends
   core::ProposalId first_submitted_ = {};
   std::size_t appended_ = 0;                 ///< proposals, in this turn
+  std::size_t appended_bytes_ = 0;           ///< of those
   Instant taken_at_ = {};                    ///< when submitted_ left the inbox
   std::size_t reported_waiting_ = SIZE_MAX;  ///< nothing yet
 };

@@ -13,6 +13,7 @@ struct SplittingOfRounds : ::testing::Test {
   /// Each caller commits one command.
   void cycle() {
     splitting.on_open(callers);
+    splitting.on_open_bytes(callers * command_bytes);
     const bool splits = splitting.splits();
     const std::size_t rounds = splits ? 2 : 1;
     for (std::size_t round = 0; round < rounds; ++round) {
@@ -34,6 +35,7 @@ struct SplittingOfRounds : ::testing::Test {
 
   RoundSplitting splitting;
   std::size_t callers = 1024;
+  std::size_t command_bytes = 256;
   Duration whole = 4ms;  ///< of a cycle
   Duration split = 3ms;
   Instant now{1s};
@@ -57,6 +59,20 @@ TEST_F(SplittingOfRounds, MustGainMoreThanALittle) {
 
 TEST_F(SplittingOfRounds, IsNeverTriedWithFewCallers) {
   callers = RoundSplitting::kCommandsMin - 1;
+  EXPECT_EQ(periods(6), "------");
+}
+
+TEST_F(SplittingOfRounds, IsTriedWithFewCallersWhileTheirCommandsAreLarge) {
+  callers = 2;
+  command_bytes = RoundSplitting::kBytesMin / 2;
+  EXPECT_EQ(periods(6), "-ss-ss");
+  --command_bytes;
+  EXPECT_EQ(periods(4), "s---");
+}
+
+TEST_F(SplittingOfRounds, IsNeverTriedWithVeryLargeCommands) {
+  callers = 4;
+  command_bytes = RoundSplitting::kBytesMin;
   EXPECT_EQ(periods(6), "------");
 }
 
