@@ -26,9 +26,10 @@ struct DriverCalls : DriverOfAServer {
     Future<LogIndex> future = promise.future();
     hand_over(ReadIndexCall{.promise = std::move(promise)}, std::move(future));
   }
-  void read(ReadLevel level) {
-    auto query = [this] {
+  void read(ReadLevel level, Duration lasts = {}) {
+    auto query = [this, lasts] {
       journal.add("query");
+      if (lasts > Duration{}) run_for(lasts);
       return 0;
     };
     Promise<int> promise{runtime};
@@ -120,6 +121,16 @@ TEST_F(DriverCallsWithLanes, RunsAQueryBeforeCommandsThatItNeedNotSee) {
   journal.take();
   run_until([this] { return answers.size() == 3; });
   EXPECT_EQ(answered(), "ok3 ok ok4");
+}
+
+TEST_F(DriverCallsWithLanes, RefusesTheQueriesThatABatchLeavesWhileTheServerStops) {
+  runtime->block_lane_until(Lane::fsm, scheduler.now() + 2ms);
+  read(ReadLevel::stale, Queries::kBatchTime);
+  read(ReadLevel::stale);
+  settle();
+  shut_down();
+  run_for(100ms);
+  EXPECT_EQ(answered(), "ok shutdown down");
 }
 
 const Server d{.id = {"d"}, .address = {"d"}};

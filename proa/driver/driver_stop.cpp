@@ -141,6 +141,8 @@ void Driver::end() {
   leave_by_.disarm();
   fail_committed();
   callers_.refuse(queries_.take_running(), shutdown_error(Outcome::not_executed));
+  // A batch of slow queries that ended after stop() may have left some.
+  callers_.refuse(queries_.take_waiting(), shutdown_error(Outcome::not_executed));
   at_turn_end([listener = listener_, waiting = std::exchange(shutdown_waits_, {})]() mutable {
     listener->on_end();
     for (Promise<void>& promise : waiting)
