@@ -141,7 +141,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   ResourceUse resource_use() const;
 
   // driver_calls.cpp
-  void take(Call call);
+  void take(Call& call);
   void note_read();
   void restore(RestoreCall call);
 

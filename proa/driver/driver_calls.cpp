@@ -19,7 +19,7 @@ void Driver::take_calls() {
   bool reads = false;
   for (Call& call : parts_.inbox->take_calls()) {
     reads = reads || is_read(call);
-    take(std::move(call));
+    take(call);
   }
   callers_.request_reads();
   if (reads) note_read();
@@ -31,7 +31,7 @@ void Driver::note_read() {
   if (core_.leads() && applier_.applied() < view_.last_log.index) writer_.reads().on_overlap();
 }
 
-void Driver::take(Call call) {
+void Driver::take(Call& call) {
   if (forwarders_ && forwarders_->calls.take(call)) return;
   std::visit(
       [this]<class C>(C& taken) {

@@ -7,6 +7,8 @@
 namespace proa::driver {
 namespace {
 
+constexpr std::size_t kReservedCallsMax = 1024;
+
 struct LimitOf {
   const InboxLimits& limits;
 
@@ -101,7 +103,10 @@ std::vector<Call> Inbox::take_calls() {
   return state_.with([&](State& state) {
     state.woken = false;
     state.calls_by_kind = {};
-    return std::exchange(state.calls, {});
+    std::vector<Call> taken = std::exchange(state.calls, {});
+    // Readers often call again. A growing vector would move each of their calls.
+    if (taken.size() > 1) state.calls.reserve(std::min(taken.size(), kReservedCallsMax));
+    return taken;
   });
 }
 

@@ -161,9 +161,10 @@ Future<void> Raft::verify_leader() {
 const std::shared_ptr<Runtime>& Raft::runtime() const { return inner_->runtime; }
 
 void Raft::submit(ReadLevel level, std::shared_ptr<Query> query) {
-  driver::Call call{driver::ReadCall{.level = level, .query = query}};
+  driver::Call call{driver::ReadCall{.level = level, .query = std::move(query)}};
   if (auto error = inner_->wake_or_refuse(inner_->inbox->push(std::move(call)))) {
-    query->refuse(*std::move(error));
+    // NOLINTNEXTLINE(bugprone-use-after-move): what is refused stays here
+    std::get<driver::ReadCall>(call).query->refuse(*std::move(error));
   }
 }
 
