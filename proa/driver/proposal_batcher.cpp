@@ -31,19 +31,17 @@ void ProposalBatcher::on_waiting(std::size_t proposals) {
   splitting_.on_open(proposals);
 }
 
-void ProposalBatcher::on_waiting_bytes(std::size_t bytes) {
-  for (const Round& round : uncommitted_)
-    bytes += round.bytes;
-  splitting_.on_open_bytes(bytes);
-}
-
 void ProposalBatcher::on_round(Instant now, std::size_t commands, LogIndex last,
                                std::size_t bytes) {
   end_pause(commands);
   uncommitted_.push_back({.began = now, .commands = commands, .bytes = bytes, .last = last});
 }
 
-void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size_t waiting) {
+void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size_t waiting,
+                                   std::size_t waiting_bytes) {
+  std::size_t open_bytes = waiting_bytes;
+  for (const Round& round : uncommitted_)
+    open_bytes += round.bytes;
   std::size_t committed = 0;
   while (!uncommitted_.empty() && uncommitted_.front().last <= commit_index) {
     const Round& round = uncommitted_.front();
@@ -52,7 +50,7 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
     committed += round.commands;
     const Trials::Round measured = {.began = round.began, .commands = round.commands};
     if (!splitting_.splits()) pausing_.on_committed(measured, now);  // split rounds rarely pause
-    splitting_.on_committed(measured, now);
+    splitting_.on_committed(measured, {.of_round = round.bytes, .open = open_bytes}, now);
     uncommitted_.pop_front();
   }
   const bool two_take_turns = committed == 1 && waiting == 1;

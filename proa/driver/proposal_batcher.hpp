@@ -33,10 +33,10 @@ class ProposalBatcher {
 
   /// So many proposals are in no round yet.
   void on_waiting(std::size_t proposals);
-  void on_waiting_bytes(std::size_t bytes);  ///< of those proposals
   void on_round(Instant now, std::size_t commands, LogIndex last, std::size_t bytes = 0);
   /// `waiting`: the proposals in the inbox.
-  void on_committed(Instant now, LogIndex commit_index, std::size_t waiting = 0);
+  void on_committed(Instant now, LogIndex commit_index, std::size_t waiting = 0,
+                    std::size_t waiting_bytes = 0);
   void on_lost_leadership();
   bool splits() const { return splitting_.splits(); }
   std::size_t open() const { return uncommitted_.size(); }

@@ -104,13 +104,13 @@ TEST_F(RoundsOfALeader, AreTwoWithHalfOfTheCommandsEachWhileTheyAreSplit) {
 }
 
 TEST_F(RoundsOfALeader, AreSplitForTheBytesInTheLogAndInTheInboxTogether) {
+  constexpr std::size_t kHalf = RoundSplitting::kBytesMin / 2;
   for (unsigned i = 0; i < RoundSplitting::kPeriodRounds; ++i) {
     last = last + 1;
-    batcher.on_round(now, 1, last, RoundSplitting::kBytesMin / 2);
+    batcher.on_round(now, 1, last, kHalf);
     batcher.on_waiting(1);
-    batcher.on_waiting_bytes(RoundSplitting::kBytesMin / 2);
     now = now + 1ms;
-    batcher.on_committed(now, last);
+    batcher.on_committed(now, last, 1, kHalf);
   }
   batcher.on_round(now, 1, last + 1);
   EXPECT_EQ(batcher.proposals_min(now), 1U);

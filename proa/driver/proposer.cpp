@@ -20,8 +20,7 @@ Proposer::Proposer(ProposerParts parts, Surroundings around)
 void Proposer::propose(Instant now) {
   if (batcher_.open() > 0) {
     const Inbox::Held waiting = parts_.inbox->held();
-    batcher_.on_waiting_bytes(waiting.bytes);
-    batcher_.on_committed(now, around_.core.commit_index(), waiting.proposals);
+    batcher_.on_committed(now, around_.core.commit_index(), waiting.proposals, waiting.bytes);
     if (waiting.bytes >= kRoundBytes) batcher_.cancel_pause();
   }
   const std::size_t wanted = around_.core.leads() ? proposals_min(now) : 1;

@@ -12,12 +12,18 @@ namespace proa::driver {
 /// every server syncs twice as often. Trials show which way commits more. Threads: the loop.
 class RoundSplitting {
  public:
-  /// Splitting needs so many commands that are open at once, or so many bytes in commands that are
-  /// smaller on average. Two rounds of larger commands may not fit into the log cache.
+  /// Splitting needs so many commands that are open at once, or so many bytes during most rounds.
   static constexpr std::size_t kCommandsMin = 512;
   static constexpr std::size_t kBytesMin = std::size_t{2} << 20;
+  /// Bytes are no reason to split larger rounds: the log cache would lose them too early.
+  static constexpr std::size_t kRoundBytesMax = std::size_t{5} << 20;
   static constexpr unsigned kPeriodRounds = 16;  ///< twice as many if they are split
   static constexpr unsigned kPeriodsPerTrialMax = 256;
+
+  struct Bytes {
+    std::size_t of_round = 0;
+    std::size_t open = 0;  ///< of all commands, when the round is committed
+  };
 
   bool splits() const { return trials_.is_on(); }
   /// The most commands that were open at once lately.
@@ -25,14 +31,14 @@ class RoundSplitting {
 
   /// `commands` wait in the inbox or are uncommitted.
   void on_open(std::size_t commands);
-  void on_open_bytes(std::size_t bytes);  ///< of those commands
-  void on_committed(const Trials::Round& round, Instant now);
+  void on_committed(const Trials::Round& round, Bytes bytes, Instant now);
 
  private:
   Trials trials_{{.periods_per_trial_max = kPeriodsPerTrialMax}};
-  std::size_t load_ = 0;         ///< in this period
-  std::size_t load_before_ = 0;  ///< in the previous one
-  std::size_t bytes_ = 0;        ///< the most that were open in this period
+  std::size_t load_ = 0;            ///< in this period
+  std::size_t load_before_ = 0;     ///< in the previous one
+  unsigned rounds_with_bytes_ = 0;  ///< of this period, with kBytesMin open
+  std::size_t largest_round_ = 0;   ///< its bytes, in this period
 };
 
 }  // namespace proa::driver

@@ -13,13 +13,12 @@ struct SplittingOfRounds : ::testing::Test {
   /// Each caller commits one command.
   void cycle() {
     splitting.on_open(callers);
-    splitting.on_open_bytes(callers * command_bytes);
     const bool splits = splitting.splits();
     const std::size_t rounds = splits ? 2 : 1;
     for (std::size_t round = 0; round < rounds; ++round) {
       const Instant began = now;
       now = now + (splits ? split / 2 : whole);
-      splitting.on_committed({.began = began, .commands = callers / rounds}, now);
+      splitting.on_committed({.began = began, .commands = callers / rounds}, bytes, now);
     }
   }
   /// A letter for each period: `s` if its rounds are split.
@@ -35,7 +34,7 @@ struct SplittingOfRounds : ::testing::Test {
 
   RoundSplitting splitting;
   std::size_t callers = 1024;
-  std::size_t command_bytes = 256;
+  RoundSplitting::Bytes bytes;
   Duration whole = 4ms;  ///< of a cycle
   Duration split = 3ms;
   Instant now{1s};
@@ -62,18 +61,30 @@ TEST_F(SplittingOfRounds, IsNeverTriedWithFewCallers) {
   EXPECT_EQ(periods(6), "------");
 }
 
-TEST_F(SplittingOfRounds, IsTriedWithFewCallersWhileTheirCommandsAreLarge) {
+TEST_F(SplittingOfRounds, IsTriedWithFewCallersWhileTheyHaveManyBytesOpen) {
   callers = 2;
-  command_bytes = RoundSplitting::kBytesMin / 2;
+  bytes = {.of_round = RoundSplitting::kRoundBytesMax, .open = RoundSplitting::kBytesMin};
   EXPECT_EQ(periods(6), "-ss-ss");
-  --command_bytes;
+  --bytes.open;
   EXPECT_EQ(periods(4), "s---");
 }
 
-TEST_F(SplittingOfRounds, IsNeverTriedWithVeryLargeCommands) {
-  callers = 4;
-  command_bytes = RoundSplitting::kBytesMin;
-  EXPECT_EQ(periods(6), "------");
+TEST_F(SplittingOfRounds, IsNeverTriedForTheBytesOfOneCallerOrOfVeryLargeRounds) {
+  callers = 1;
+  bytes = {.open = RoundSplitting::kBytesMin};
+  EXPECT_EQ(periods(3), "---");
+  callers = 16;
+  bytes.of_round = RoundSplitting::kRoundBytesMax + 1;
+  EXPECT_EQ(periods(3), "---");
+}
+
+TEST_F(SplittingOfRounds, IsNotTriedAfterABurstOfBytes) {
+  callers = 16;
+  bytes.open = RoundSplitting::kBytesMin;
+  for (unsigned at = 0; at < RoundSplitting::kPeriodRounds / 2; ++at)
+    cycle();
+  bytes = {};
+  EXPECT_EQ(periods(3), "---");
 }
 
 TEST_F(SplittingOfRounds, EndsWhenTheCallersLeave) {
