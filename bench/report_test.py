@@ -15,16 +15,16 @@ import turns
 import writes
 
 
-def row(commits_per_second: float, p99: float) -> turns.Row:
+def row(commits_per_second: float, p99: float, kib: int = 10) -> turns.Row:
     return {"commits_per_second": commits_per_second, "bound_per_second": commits_per_second,
-            "p50_us": 100.0, "p99_us": p99}
+            "p50_us": 100.0, "p99_us": p99, "leader_peak_kib": kib}
 
 
 def start(proa: float, peer: float) -> writes.Start:
     """One start with 256 clients. The bare write path has a bound of 1000 commits a second."""
     return writes.Start({256: row(1000, 10)}, {},
-                        {"Proa, loop": {256: row(proa, 30)}, "hashicorp/raft": {256: row(peer / 2, 0)},
-                         "hashicorp/raft, tuned": {256: row(peer, 0)}})
+                        {"Proa, loop": {256: row(proa, 30)}, "hashicorp/raft": {256: row(peer / 2, 0, 40)},
+                         "hashicorp/raft, tuned": {256: row(peer, 0, 50)}})
 
 
 class Report(unittest.TestCase):
@@ -39,7 +39,8 @@ class Report(unittest.TestCase):
 
     def test_each_ratio_is_the_median_of_the_starts(self) -> None:
         bars = writes.write_bars([start(600, 100), start(900, 100), start(800, 200)])
-        self.assertEqual([(bar.limit, bar.figure) for bar in bars], [(0.7, 0.8), (2.5, 3.0), (6, 6.0)])
+        self.assertEqual([(bar.limit, bar.figure) for bar in bars],
+                         [(0.7, 0.8), (2.5, 3.0), (6, 6.0), (0.5, 0.25)])
 
     def test_each_proposing_thread_has_its_bar_on_a_new_and_on_a_compacted_log(self) -> None:
         programs = writes.programs_of(pathlib.Path("bin"), ("loop", "thread"), None, compact_bytes=5)

@@ -5,11 +5,11 @@
                  [--starts 11] [--seconds 2] [--clients 1 16 256 1024] [--proposers loop thread]
                  [--against OTHER-BIN-FOLDER]
 
-Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, server, pauses,
-start, memory, restores and failover. Programs that are compared run in turn, so that other load affects
-all of them. --quick takes about a minute. --docs also writes tables, bars and a plot to docs/. The second
-line of options is for writes and machine; --against also measures the programs of another build. The exit
-status is 1 only if a command failed.
+Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, loads, tail,
+server, pauses, start, memory, restores, transfer and failover. Programs that are compared run in turn, so
+that other load affects all of them. --quick takes about a minute. --docs also writes tables, bars and a plot
+to docs/. The second line of options is for writes and machine; --against also measures the programs of
+another build. The exit status is 1 only if a command failed.
 """
 
 import argparse
@@ -19,6 +19,7 @@ import sys
 import tempfile
 
 import failover
+import loads
 import long_log
 import machine
 import memory
@@ -27,12 +28,15 @@ import plot
 import redis_benchmark
 import restores
 import tables
+import tail
 import tenfold
+import transfer
 import writes
 
 DOCS = pathlib.Path(__file__).resolve().parents[1] / "docs"
 PICTURE = "images/performance.svg"
 KINDS = ("loop", "thread")
+COMPACT_BYTES = 200_000_000  # of log between two snapshots
 
 
 @contextlib.contextmanager
@@ -49,7 +53,7 @@ def starts_of(arguments):
         return arguments.measured
     load = writes.Load(arguments.clients, arguments.seconds, warm_up=0 if arguments.quick else 0.5)
     programs = writes.programs_of(arguments.binaries, arguments.proposers, arguments.against,
-                                  compact_bytes=60_000_000 if arguments.quick else 200_000_000)
+                                  compact_bytes=60_000_000 if arguments.quick else COMPACT_BYTES)
     variants = machine.VARIANTS if "machine" in arguments.only else {}
     for number in range(1, arguments.starts + 1):
         with folder_for(arguments, f"writes, start {number} of {arguments.starts}") as folder:
@@ -85,6 +89,19 @@ def measure_machine(arguments):
 def measure_tenfold(arguments):
     with folder_for(arguments, "tenfold") as folder:
         return [tenfold.measure(arguments.binaries, folder, arguments.seconds)], []
+
+
+def measure_loads(arguments):
+    with folder_for(arguments, "loads") as folder:
+        return loads.measure(arguments.binaries, folder, 4 * arguments.seconds,
+                             compact_bytes=0 if arguments.quick else COMPACT_BYTES)
+
+
+def measure_tail(arguments):
+    with folder_for(arguments, "tail") as folder:
+        return tail.measure(arguments.binaries, folder, arguments.seconds,
+                            compact_bytes=0 if arguments.quick else COMPACT_BYTES,
+                            turns=1 if arguments.quick else 10)
 
 
 def measure_server(arguments):
@@ -139,6 +156,15 @@ def measure_restores(arguments):
     return [restores.restores_table(steps)], restores.restores_bars(steps)
 
 
+def measure_transfer(arguments):
+    mebibytes = 16 if arguments.quick else 512
+    with folder_for(arguments, "transfer") as folder:
+        transfers = transfer.measure(arguments.binaries / "proa", folder, mebibytes,
+                                     rounds=1 if arguments.quick else 9)
+    return ([f"A snapshot of {mebibytes} MiB; medians, transfers: {len(transfers)}",
+             transfer.transfer_table(transfers)], [transfer.transfer_bar(transfers)])
+
+
 def measure_failover(arguments):
     with folder_for(arguments, "failover") as folder:
         seconds = failover.measure(arguments.binaries / "proa", folder, rounds=3 if arguments.quick else 20)
@@ -146,8 +172,9 @@ def measure_failover(arguments):
 
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "tenfold": measure_tenfold,
-         "server": measure_server, "pauses": measure_pauses, "start": measure_start,
-         "memory": measure_memory, "restores": measure_restores, "failover": measure_failover}
+         "loads": measure_loads, "tail": measure_tail, "server": measure_server, "pauses": measure_pauses,
+         "start": measure_start, "memory": measure_memory, "restores": measure_restores,
+         "transfer": measure_transfer, "failover": measure_failover}
 
 
 def parse_arguments():

@@ -188,12 +188,21 @@ def peer_rate(start: Start) -> float:
     return max(float(start.programs[peer][PEER_CLIENTS]["commits_per_second"]) for peer in PEERS)
 
 
-def peer_bar(starts: Sequence[Start]) -> Bar:
-    name, limit = f"{PEER_CLIENTS} clients: commits/s / hashicorp/raft, the faster of both", 6
-    if not PEERS.keys() <= starts[0].programs.keys():
-        return Bar(name, limit, None, why="raft_load was not built, which needs Go")
-    return Bar(name, limit, median(starts, lambda start: start.programs["Proa, loop"][PEER_CLIENTS][
-        "commits_per_second"] / peer_rate(start)))
+def peer_bars(starts: Sequence[Start]) -> list[Bar]:
+    def rate(start: Start) -> float:
+        return float(start.programs["Proa, loop"][PEER_CLIENTS]["commits_per_second"]) / peer_rate(start)
+
+    def memory(start: Start) -> float:
+        own, *peers = (start.programs[name][PEER_CLIENTS]["leader_peak_kib"]
+                       for name in ("Proa, loop", *PEERS))
+        return float(own / min(peers))
+
+    has_peers = PEERS.keys() <= starts[0].programs.keys()
+    why = "raft_load was not built, which needs Go"
+    return [Bar(f"{PEER_CLIENTS} clients: commits/s / hashicorp/raft, the faster of both", 6,
+                median(starts, rate) if has_peers else None, why=why),
+            Bar(f"{PEER_CLIENTS} clients: leader's peak memory / hashicorp/raft, the smaller of both", 0.5,
+                median(starts, memory) if has_peers else None, at_most=True, why=why)]
 
 
 def write_bars(starts: Sequence[Start]) -> list[Bar]:
@@ -214,7 +223,7 @@ def write_bars(starts: Sequence[Start]) -> list[Bar]:
                      median(starts, lambda start, clients=clients:  # type: ignore[misc]
                             start.programs["Proa, loop"][clients]["p99_us"] / start.floor[clients]["p99_us"]),
                      at_most=True) for clients in floor]
-        bars += [peer_bar(starts)] if PEER_CLIENTS in floor else []
+        bars += peer_bars(starts) if PEER_CLIENTS in floor else []
     return bars
 
 

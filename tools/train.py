@@ -114,6 +114,8 @@ def main() -> None:
     for proposers in ("loop", "thread"):
         run(binaries / "cluster_load", "--data", data, "--clients", "16,256,1024", "--proposers", proposers,
             "--seconds", 2, "--compact-bytes", 200_000_000, "--leader-exits")
+    run(binaries / "cluster_load", "--data", data, "--clients", "16,256", "--proposers", "readers",
+        "--seconds", 1, "--leader-exits")
 
 
 if __name__ == "__main__":

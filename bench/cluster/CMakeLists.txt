@@ -7,4 +7,8 @@ proa_executable(cluster_load
 
 add_test(NAME bench.KeepsAcknowledgedWrites
          COMMAND cluster_load --data ${CMAKE_CURRENT_BINARY_DIR} --clients 16 --seconds 2 --warm-up 0)
-set_tests_properties(bench.KeepsAcknowledgedWrites PROPERTIES TIMEOUT 120)
+add_test(NAME bench.KeepsAcknowledgedWritesOfAPacedLoad
+         COMMAND cluster_load --data ${CMAKE_CURRENT_BINARY_DIR} --clients 1000 --seconds 2 --warm-up 0
+                 --proposers paced --follower-pause 0.1)
+set_tests_properties(bench.KeepsAcknowledgedWrites bench.KeepsAcknowledgedWritesOfAPacedLoad
+                     PROPERTIES TIMEOUT 120)

@@ -8,6 +8,8 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <future>
+#include <map>
 #include <thread>
 
 #include "bench/cluster/load.hpp"
@@ -24,6 +26,12 @@ using namespace std::chrono_literals;
 
 constexpr const char* kAcknowledged = "/acknowledged";  ///< file with the last such index
 
+const std::map<std::string, Proposers> kProposers = {{"loop", Proposers::loop},
+                                                     {"thread", Proposers::thread},
+                                                     {"blocking", Proposers::blocking},
+                                                     {"paced", Proposers::paced},
+                                                     {"readers", Proposers::readers}};
+
 struct Arguments {
   std::string follower = {};  ///< set: only run this follower
   std::string servers = {};
@@ -34,6 +42,8 @@ struct Arguments {
   double seconds = 2;
   double warm_up = 0.5;
   std::uint64_t compact_bytes = 0;
+  std::size_t state_bytes = 0;
+  double follower_pause = 0;
   std::uint64_t entries = 0;
   bool without_metrics = false;
   bool takes_turns = false;
@@ -49,7 +59,8 @@ int run_follower(const Arguments& arguments) {
   const auto server = start_server({.id = arguments.follower,
                                     .servers = arguments.servers,
                                     .data = arguments.data,
-                                    .compact_bytes = arguments.compact_bytes});
+                                    .compact_bytes = arguments.compact_bytes,
+                                    .state_bytes = arguments.state_bytes});
   if (!server) return fail_with(server.error());
   const auto why = server->raft->stopped().get();
   return why ? fail_with(*why) : 0;
@@ -74,8 +85,16 @@ struct Meter {
 
 double microseconds(Duration duration) { return static_cast<double>(duration.count()) / 1000; }
 
+Duration duration_of(double seconds) { return Duration{static_cast<std::int64_t>(seconds * 1e9)}; }
+
 json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
-                     const LoadOptions& options) {
+                     const Arguments& arguments, std::size_t clients) {
+  const LoadOptions options{.proposers = kProposers.at(arguments.proposers),
+                            .clients = clients,
+                            .command_bytes = arguments.command_bytes,
+                            .warm_up = duration_of(arguments.warm_up),
+                            .measured = duration_of(arguments.seconds)};
+  std::future<void> suspended;
   std::uint64_t batches_before = 0;
   std::uint64_t batches_after = 0;
   const LoadResult result = run_load(
@@ -84,6 +103,9 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
         meter.look(meter.before);
         (void)stages.take_medians();  // of the warm-up
         batches_before = leader.log->counters().batches;
+        if (arguments.follower_pause <= 0) return;
+        suspended = std::async(std::launch::async, suspend, meter.processes.back(),
+                               duration_of(arguments.follower_pause));
       },
       [&] {
         meter.look(meter.after);
@@ -110,6 +132,7 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
       {"leader_cpu_us_per_commit", meter.cpu_seconds(0) * 1e6 / commits},
       {"leader_switches_per_commit", meter.switches(0) / commits},
       {"follower_switches_per_commit", (meter.switches(1) + meter.switches(2)) / 2 / commits},
+      {"leader_peak_kib", meter.after[0].peak_kib},
       {"leader_syncs_per_commit", static_cast<double>(batches_after - batches_before) / commits},
       {"stages_us", json::value_from(stages.take_medians())}};
 }
@@ -156,7 +179,8 @@ Result<void> run_leader(const Arguments& arguments) {
   for (const std::string id : {"n2", "n3"}) {
     meter.processes.push_back(
         start_self({"--follower", id, "--servers", servers, "--data", arguments.data + "/" + id,
-                    "--compact-bytes", std::to_string(arguments.compact_bytes)}));
+                    "--compact-bytes", std::to_string(arguments.compact_bytes), "--state-bytes",
+                    std::to_string(arguments.state_bytes)}));
   }
   const auto stages = std::make_shared<StageTimes>();
   PROA_TRY(RunningServer leader,
@@ -165,25 +189,15 @@ Result<void> run_leader(const Arguments& arguments) {
                          .data = arguments.data + "/n1",
                          .leads = true,
                          .metrics = arguments.without_metrics ? nullptr : stages,
-                         .compact_bytes = arguments.compact_bytes}));
+                         .compact_bytes = arguments.compact_bytes,
+                         .state_bytes = arguments.state_bytes}));
   PROA_TRY(wait_until_leading(*leader.raft));
   PROA_TRY(fill_log(leader, arguments));
-  const auto nanoseconds = [](double seconds) {
-    return Duration{static_cast<std::int64_t>(seconds * 1e9)};
-  };
   // Each acknowledged command needs an entry of its own after those that fill the log.
   LogIndex acknowledged = leader.raft->status().applied_index;
   std::size_t runs_left = arguments.clients.size();  // the kill follows the last one without a wait
   for (const std::size_t clients : arguments.clients) {
-    json::object result =
-        measure(leader, meter, *stages,
-                {.proposers = arguments.proposers == "thread"     ? Proposers::thread
-                              : arguments.proposers == "blocking" ? Proposers::blocking
-                                                                  : Proposers::loop,
-                 .clients = clients,
-                 .command_bytes = arguments.command_bytes,
-                 .warm_up = nanoseconds(arguments.warm_up),
-                 .measured = nanoseconds(arguments.seconds)});
+    json::object result = measure(leader, meter, *stages, arguments, clients);
     if (result["commits"] == 0) return fail(Errc::deadline, "no write was acknowledged in a run");
     if (!is_running(meter.processes[1]) || !is_running(meter.processes[2]))
       return fail(Errc::shutdown,
@@ -258,20 +272,25 @@ int run(Arguments arguments) {
 
 int main(int argc, char** argv) {
   proa::bench::Arguments arguments;
-  CLI::App app{"Closed-loop load on three durable servers on loopback"};
+  CLI::App app{"Load on three durable servers on loopback"};
   app.add_option("--follower", arguments.follower, "(internal) run as this server");
   app.add_option("--servers", arguments.servers, "(internal) the cluster");
   app.add_option("--data", arguments.data, "folder for the servers' data")->required();
   app.add_option("--clients", arguments.clients, "numbers of clients, one run each")
       ->delimiter(',');
-  app.add_option("--proposers", arguments.proposers, "loop, thread or blocking")
-      ->check(CLI::IsMember({"loop", "thread", "blocking"}));
+  app.add_option("--proposers", arguments.proposers,
+                 "who sends; paced: --clients are commands a second; readers: linearizable reads")
+      ->check(CLI::IsMember(proa::bench::kProposers));
   app.add_option("--bytes", arguments.command_bytes, "bytes of a command");
   app.add_option("--seconds", arguments.seconds, "measured time of a run");
   app.add_option("--warm-up", arguments.warm_up, "seconds before it");
   app.add_option("--compact-bytes", arguments.compact_bytes,
                  "bytes of log between two snapshots, after which the log uses old segments again; "
                  "0: none");
+  app.add_option("--state-bytes", arguments.state_bytes,
+                 "bytes that a snapshot writes to the disk");
+  app.add_option("--follower-pause", arguments.follower_pause,
+                 "seconds for which one follower is stopped at the start of each run");
   app.add_option("--entries", arguments.entries, "entries in the log before the first run");
   app.add_flag("--without-metrics", arguments.without_metrics,
                "the leader has no metrics sink, so there are no stages_us");

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -9,21 +11,33 @@
 
 namespace proa::bench {
 
-/// Counts the commands. Threads: count() any.
+/// Counts the commands. Its snapshots are `state_bytes` zeros. Threads: count() any.
 class CountingFsm final : public Fsm {
  public:
+  explicit CountingFsm(std::size_t state_bytes = 0) : state_bytes_(state_bytes) {}
+
   void apply(std::span<const Committed> batch, Responses&) override { count_ += batch.size(); }
-  Result<std::unique_ptr<Snapshot>> snapshot() override { return std::make_unique<Nothing>(); }
+  Result<std::unique_ptr<Snapshot>> snapshot() override {
+    return std::make_unique<Zeros>(state_bytes_);
+  }
   Result<void> restore(ByteSource&) override { return {}; }
   std::uint64_t count() const { return count_; }
 
  private:
   /// A follower that needs a snapshot starts its count anew.
-  struct Nothing final : Snapshot {
-    Result<void> write_to(SnapshotSink&) override { return {}; }
+  struct Zeros final : Snapshot {
+    explicit Zeros(std::size_t bytes) : left(bytes) {}
+    Result<void> write_to(SnapshotSink& sink) override {
+      static const std::array<std::byte, 64 << 10> kPiece = {};
+      for (; left > 0; left -= std::min(left, kPiece.size()))
+        PROA_TRY(sink.write(ByteView{kPiece}.first(std::min(left, kPiece.size()))));
+      return {};
+    }
     bool is_copy() const override { return true; }
+    std::size_t left;
   };
 
+  std::size_t state_bytes_;
   std::atomic<std::uint64_t> count_ = 0;
 };
 

@@ -74,6 +74,17 @@ void propose_on_loop(Run& run, Local& local, Instant began) {
   });
 }
 
+/// Proposers::readers.
+void read_on_loop(Run& run, Local& local, Instant began) {
+  run.raft.read(ReadLevel::linearizable, [] {})
+      .then([&run, &local, began](const Result<void>& read) {
+        const Instant now = run.runtime.now();
+        local.count(run, now - began, read.has_value());
+        if (run.phase.load(std::memory_order_relaxed) == Phase::over) return leave(run, 1);
+        read_on_loop(run, local, now);
+      });
+}
+
 /// Returns clients to the proposing thread when their commands have completed, all of a turn
 /// together: waking the thread for each would cost more than a command. Threads: the loop.
 class HandBack {
@@ -138,15 +149,45 @@ void propose_and_wait(Run& run) {
   run.changed.notify_all();
 }
 
+/// Proposers::paced. The time of a command begins when it is due, so a stall of the cluster or of
+/// this thread counts for every command that it delays.
+void propose_at_pace(Run& run, Local& local) {
+  constexpr Duration kStep = std::chrono::microseconds{50};
+  constexpr std::size_t kOpenMax = 32768;  // the inbox takes so many
+  const std::chrono::duration<double> period{1.0 / static_cast<double>(run.options.clients)};
+  const Instant first = run.runtime.now();
+  Instant due = first;
+  std::uint64_t sent = 0;
+  std::atomic<std::size_t> open = 0;
+  while (run.phase != Phase::over || open > 0) {
+    std::this_thread::sleep_for(kStep);
+    const Instant now = run.runtime.now();
+    while (due <= now && open < kOpenMax && run.phase != Phase::over) {
+      ++open;
+      run.raft.apply(run.command).then([&, due](const Result<Applied>& applied) {
+        local.count(run, run.runtime.now() - due, applied.has_value());
+        --open;
+      });
+      due = first + std::chrono::duration_cast<Duration>(period * ++sent);
+    }
+  }
+  leave(run, run.options.clients);
+}
+
 std::vector<std::thread> start_clients(Run& run, Local& local) {
   std::vector<std::thread> threads;
   run.active = run.options.clients;
   switch (run.options.proposers) {
     case Proposers::loop:
+    case Proposers::readers:
       run.runtime.loop().post([&run, &local] {
+        const bool reads = run.options.proposers == Proposers::readers;
         for (std::size_t i = 0; i < run.options.clients; ++i)
-          propose_on_loop(run, local, run.runtime.now());
+          (reads ? read_on_loop : propose_on_loop)(run, local, run.runtime.now());
       });
+      break;
+    case Proposers::paced:
+      threads.emplace_back([&run, &local] { propose_at_pace(run, local); });
       break;
     case Proposers::thread:
       threads.emplace_back([&run, &local] { propose_from_thread(run, local); });
@@ -181,6 +222,7 @@ LoadResult run_load(Raft& raft, Runtime& runtime, const LoadOptions& options, Fn
   for (std::thread& thread : threads)
     thread.join();
   if (options.proposers != Proposers::blocking) local.add_to(run.result);
+  if (options.proposers == Proposers::readers) run.result.acknowledged = 0;
   if (!passed) ++run.result.errors;
   return std::move(run.result);
 }

@@ -7,11 +7,13 @@
 
 namespace proa::bench {
 
-/// The threads that propose commands. Each client has one command open at a time.
+/// The threads that propose commands. Each client has one command open at a time, unless `paced`.
 enum class Proposers {
   loop,      ///< the loop, in the callback of the previous command
   thread,    ///< one other thread for all clients, one apply() per command
   blocking,  ///< one thread per client, which waits in get()
+  paced,     ///< one other thread; `clients` is the number of commands in each second
+  readers,   ///< as `loop`, with a linearizable read in place of each command
 };
 
 struct LoadOptions {
@@ -26,7 +28,7 @@ struct LoadResult {
   Histogram latency = {};
   std::uint64_t commits = 0;
   std::uint64_t errors = 0;
-  std::uint64_t acknowledged = 0;  ///< also before and after the measured time
+  std::uint64_t acknowledged = 0;  ///< commands, also before and after the measured time
   Duration took = {};
 };
 

@@ -12,6 +12,8 @@
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+#include <string_view>
+#include <thread>
 
 namespace proa::bench {
 namespace {
@@ -21,10 +23,10 @@ namespace {
   std::exit(1);
 }
 
-std::uint64_t voluntary_switches(const std::filesystem::path& task) {
+std::uint64_t status_field(const std::filesystem::path& task, std::string_view name) {
   std::ifstream status{task / "status"};
   for (std::string line; std::getline(status, line);) {
-    if (line.rfind("voluntary_ctxt_switches:", 0) == 0) return std::stoull(line.substr(24));
+    if (line.starts_with(name)) return std::stoull(line.substr(name.size()));
   }
   return 0;
 }
@@ -33,9 +35,9 @@ std::uint64_t voluntary_switches(const std::filesystem::path& task) {
 
 ProcessUsage usage_of(pid_t process) {
   const std::filesystem::path folder = "/proc/" + std::to_string(process);
-  ProcessUsage usage;
+  ProcessUsage usage{.peak_kib = status_field(folder, "VmHWM:")};
   for (const auto& task : std::filesystem::directory_iterator{folder / "task"})
-    usage.voluntary_switches += voluntary_switches(task.path());
+    usage.voluntary_switches += status_field(task.path(), "voluntary_ctxt_switches:");
   std::ifstream stat{folder / "stat"};
   std::string text;
   std::getline(stat, text);
@@ -79,6 +81,12 @@ void run_in_child(const std::function<int()>& work) {
 void stop(pid_t process) {
   kill(process, SIGKILL);
   waitpid(process, nullptr, 0);
+}
+
+void suspend(pid_t process, std::chrono::nanoseconds lasts) {
+  if (kill(process, SIGSTOP) != 0) die("kill");
+  std::this_thread::sleep_for(lasts);
+  if (kill(process, SIGCONT) != 0) die("kill");
 }
 
 bool is_running(pid_t child) { return waitpid(child, nullptr, WNOHANG) == 0; }

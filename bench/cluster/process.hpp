@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -13,12 +14,14 @@ namespace proa::bench {
 struct ProcessUsage {
   double cpu_seconds = 0;
   std::uint64_t voluntary_switches = 0;
+  std::uint64_t peak_kib = 0;  ///< of its resident memory
 };
 ProcessUsage usage_of(pid_t process);
 
 /// Starts this program again with other arguments.
 pid_t start_self(const std::vector<std::string>& arguments);
 void stop(pid_t process);
+void suspend(pid_t process, std::chrono::nanoseconds lasts);  ///< blocks for that time
 bool is_running(pid_t child);
 
 /// Ports of loopback for servers. They are reserved until this process ends.

@@ -6,6 +6,7 @@
 #include "proa/runtime/open.hpp"
 #include "proa/runtime/posix_file_system.hpp"
 #include "proa/runtime/tcp_transport.hpp"
+#include "proa/store/file_snapshot_store.hpp"
 #include "proa/store/file_stable_store.hpp"
 #include "proa/store/memory_snapshot_store.hpp"
 
@@ -37,13 +38,15 @@ Result<RunningServer> start_server(const ServerOptions& options) {
   auto log =
       std::make_shared<Wal>(files, options.data + "/wal", WalOptions{.seed = runtime->seed()});
   const auto stable = std::make_shared<FileStableStore>(files, options.data + "/stable");
-  const auto snapshots = std::make_shared<MemorySnapshotStore>();
+  std::shared_ptr<SnapshotStore> snapshots = std::make_shared<MemorySnapshotStore>();
+  if (options.state_bytes > 0)
+    snapshots = std::make_shared<FileSnapshotStore>(files, options.data, FileSnapshotOptions{});
   PROA_TRY(bootstrap_cluster(config, {.logs = *log, .stable = *stable, .snapshots = *snapshots},
                              configuration));
   PROA_TRY(auto transport, tcp_transport(runtime, {.tcp = {.bind = self->address.value},
                                                    .net = {.local_id = config.local_id}}));
-  PROA_TRY(auto raft, Raft::create(config, std::make_shared<CountingFsm>(), log, stable, snapshots,
-                                   transport));
+  PROA_TRY(auto raft, Raft::create(config, std::make_shared<CountingFsm>(options.state_bytes), log,
+                                   stable, snapshots, transport));
   return RunningServer{.runtime = runtime, .log = std::move(log), .raft = std::move(raft)};
 }
 

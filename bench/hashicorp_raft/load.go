@@ -24,6 +24,7 @@ type result struct {
 	P99              float64   `json:"p99_us"`
 	P999             float64   `json:"p999_us"`
 	CPUPerCommit     float64   `json:"cpu_us_per_commit"`
+	LeaderPeakKiB    int       `json:"leader_peak_kib"`
 	Permilles        []float64 `json:"permilles_us,omitempty"`
 }
 

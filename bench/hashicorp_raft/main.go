@@ -86,6 +86,9 @@ func lead(s settings, clients string, turns bool, warmUp, measured time.Duration
 		if err != nil {
 			return err
 		}
+		if result.LeaderPeakKiB, err = peakKiB(); err != nil {
+			return err
+		}
 		if !turns {
 			result.Permilles = nil
 		}
@@ -102,6 +105,17 @@ func lead(s settings, clients string, turns bool, warmUp, measured time.Duration
 		}
 	}
 	return nil
+}
+
+// peakKiB returns the peak of the resident memory of this process.
+func peakKiB() (kib int, err error) {
+	status, err := os.ReadFile("/proc/self/status")
+	if err != nil {
+		return 0, err
+	}
+	_, rest, _ := strings.Cut(string(status), "VmHWM:")
+	_, err = fmt.Sscan(rest, &kib)
+	return kib, err
 }
 
 // cpuSeconds returns the processor time that the processes have used so far.

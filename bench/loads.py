@@ -1,0 +1,50 @@
+"""Linearizable reads beside writes, and large commands beside the bare write path."""
+
+from __future__ import annotations
+
+import pathlib
+
+import writes
+from tables import Bar, table
+from turns import summary, take_turns
+
+COLUMNS = ("Load", "Clients", "Calls/s", "p50 µs", "p99 µs", "CPU µs for a call")
+WARM_UP_TURNS = 1
+READERS = 256
+READS, WRITES = "linearizable reads", "writes of 256 bytes"
+LARGE = {4: 1024, 64: 64}  # clients by KiB of a command: each keeps the disk busy
+
+
+def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float,
+            compact_bytes: int) -> tuple[list[str], list[Bar]]:
+    """Each load runs for so many seconds, in turns."""
+    each = min(seconds, writes.TURN_SECONDS)
+    turns = WARM_UP_TURNS + round(seconds / each)
+    commands: dict[str, list[str]] = {}
+    clients_of: dict[str, int] = {}
+
+    def load(name: str, clients: int) -> writes.Load:
+        clients_of[name] = clients
+        return writes.Load([clients] * turns, each, warm_up=each / 10)
+
+    def add_proa(name: str, kind: str, clients: int, *words: str) -> None:
+        commands[name] = [*writes.proa(binaries, kind), "--data", str(folder / str(len(commands))), "--turns",
+                          "--compact-bytes", str(compact_bytes), *load(name, clients).words(), *words]
+
+    add_proa(READS, "readers", READERS)
+    add_proa(WRITES, "loop", READERS)
+    pairs = [(f"{READERS} clients: reads/s / writes/s", 5.0, READS, WRITES)]
+    for kib, clients in LARGE.items():
+        name, bare = f"writes of {kib} KiB", f"{writes.BARE}, {kib} KiB"
+        size = ("--bytes", str(1024 * kib))
+        add_proa(name, "loop", clients, *size)
+        commands[bare] = [*writes.bare(binaries, folder, load(bare, clients)), "--turns", "yes", *size,
+                          "--log", "recycled"]
+        pairs.append((f"{name}: commits/s / those of the bare write path", 0.85, name, bare))
+    rows = {name: summary(of[WARM_UP_TURNS:]) for name, of in take_turns(commands, turns, seed=1).items()}
+    lines = [(name, str(clients_of[name]), f"{row['commits_per_second']:,.0f}", f"{row['p50_us']:,.0f}",
+              f"{row['p99_us']:,.0f}", f"{row.get('cpu_us_per_commit', row.get('cpu_us_per_command')):.1f}")
+             for name, row in rows.items()]
+    return [table(COLUMNS, lines)], [
+        Bar(title, limit, rows[name]["commits_per_second"] / rows[other]["commits_per_second"])
+        for title, limit, name, other in pairs]

@@ -1,0 +1,52 @@
+"""The slowest writes of callers that send at a fixed rate, with and without disturbances."""
+
+from __future__ import annotations
+
+import pathlib
+
+import writes
+from tables import Bar, table
+from turns import Row, quantile, summary, take_turns
+
+COLUMNS = ("Load", "Commits/s", "p50 µs", "p99 µs", "p99.9 µs", "p99.9 / p50", "Time that the host took")
+CLIENTS = 256  # whose rate is the full load
+SHARE = 0.7  # of that rate
+QUIET, DISTURBED = "fixed rate", "with snapshots and a slow follower"
+BARE = f"{writes.BARE}, {CLIENTS} clients"
+LOG_BYTES_PER_STATE_BYTE = 4  # as `proa serve` takes its snapshots
+FOLLOWER_PAUSE = 0.05  # of each turn
+
+
+def spread(rows: list[Row]) -> float:
+    return quantile(rows, 999) / quantile(rows, 500)
+
+
+def cells(name: str, rows: list[Row]) -> tuple[str, ...]:
+    whole = summary(rows)
+    return (name, f"{whole['commits_per_second']:,.0f}",
+            *(f"{quantile(rows, permille):,.0f}" for permille in (500, 990, 999)),
+            f"{spread(rows):.1f}", f"{whole['stolen']:.2f}")
+
+
+def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float, compact_bytes: int,
+            turns: int) -> tuple[list[str], list[Bar]]:
+    """`seconds`: of a turn. Its warm-up lets a snapshot of the turn before end."""
+    def load(clients: int, count: int = turns) -> writes.Load:
+        return writes.Load([clients] * count, seconds, warm_up=seconds / 5)
+
+    full = writes.run_load(writes.proa(binaries, "thread"), folder / "full", load(CLIENTS, 1))
+    rate = round(SHARE * full[CLIENTS]["commits_per_second"])
+    paced = [*writes.proa(binaries, "paced"), "--turns", "--compact-bytes", str(compact_bytes),
+             *load(rate).words()]
+    rows = take_turns({
+        QUIET: [*paced, "--data", str(folder / "quiet")],
+        DISTURBED: [*paced, "--data", str(folder / "disturbed"),
+                    "--state-bytes", str(compact_bytes // LOG_BYTES_PER_STATE_BYTE),
+                    "--follower-pause", str(FOLLOWER_PAUSE * seconds)],
+        BARE: [*writes.bare(binaries, folder, load(CLIENTS)), "--turns", "yes"],
+    }, turns, seed=1)
+    return ([table(COLUMNS, [cells(name, of) for name, of in rows.items()])],
+            [Bar(f"{DISTURBED}: p99.9 / p50", 5, spread(rows[DISTURBED]), at_most=True),
+             # A growing backlog would also have a small spread.
+             Bar(f"{DISTURBED}: commits/s / the {QUIET}", 0.98,
+                 summary(rows[DISTURBED])["commits_per_second"] / rate)])

@@ -1,0 +1,83 @@
+"""The time in which a follower gets a snapshot, beside a copy of the same file on the same disk."""
+
+from __future__ import annotations
+
+import pathlib
+import statistics
+import subprocess
+import sys
+import time
+from typing import NamedTuple
+
+from tables import Bar, table
+
+TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
+sys.path[:0] = [str(TESTS), str(TESTS / "program")]
+from servers import Cluster  # noqa: E402
+
+VALUE_BYTES = 1 << 20
+MISSED_WRITES = 4  # the leader keeps none of them behind its snapshot
+
+
+class Transfer(NamedTuple):
+    """Seconds since the start of the follower, and those of the copy."""
+
+    begun: float
+    stored: float
+    restored: float
+    copied: float
+
+
+def seconds_of_copy(source: pathlib.Path, target: pathlib.Path) -> float:
+    began = time.monotonic()
+    subprocess.run(["dd", f"if={source}", f"of={target}", "bs=2M", "oflag=direct", "conv=fsync",
+                    "status=none"], check=True)
+    took = time.monotonic() - began
+    target.unlink()
+    return took
+
+
+def one_transfer(cluster: Cluster, leader: str, follower: str) -> Transfer:
+    """A server writes meta.json again when the state is durable."""
+    cluster.kill(follower)
+    client = cluster.client(leader)
+    for _ in range(MISSED_WRITES):
+        client("INCR", "missed")
+    client("SAVE")
+    started = time.time()
+    process = cluster.start(follower)
+    process.wait_line("receives a snapshot")
+    begun = time.time()
+    process.wait_line("restored a snapshot up to")
+    restored = time.time()
+    meta = max(cluster.member(follower).data.glob("snapshots/*/meta.json"), key=lambda at: at.stat().st_mtime)
+    return Transfer(begun - started, meta.stat().st_mtime - started, restored - started,
+                    seconds_of_copy(meta.with_name("state.bin"), cluster.directory / "copy"))
+
+
+def measure(program: pathlib.Path, folder: pathlib.Path, mebibytes: int, rounds: int) -> list[Transfer]:
+    cluster = Cluster(program, folder, flags=("--trailing", "0"))
+    try:
+        cluster.start_all()
+        leader = cluster.wait_leader()
+        follower = next(name for name in cluster.running if name != leader)
+        client = cluster.client(leader)
+        for key in range(mebibytes):
+            client("SET", key, "x" * VALUE_BYTES)
+        return [one_transfer(cluster, leader, follower) for _ in range(rounds)]
+    finally:
+        cluster.close()
+
+
+def transfer_table(transfers: list[Transfer]) -> str:
+    names = ("the transfer begins: the leader has connected and checked its file",
+             "the follower has stored the snapshot", "it has restored it",
+             "for comparison, a copy of the file by `dd` alone")
+    return table(("From the start of the follower until", "Seconds"),
+                 [(name, f"{statistics.median(seconds):.2f}")
+                  for name, seconds in zip(names, zip(*transfers, strict=True), strict=True)])
+
+
+def transfer_bar(transfers: list[Transfer]) -> Bar:
+    return Bar("transfer of a snapshot: bytes/s / a copy of the file", 0.7,
+               statistics.median(one.copied / (one.stored - one.begun) for one in transfers))
