@@ -191,6 +191,7 @@ void Driver::end_input() {
   carrying_out_ = true;
   carry_out(effects);
   carrying_out_ = false;
+  if (effects.cannot_apply) fail_unapplied(cannot_apply_error(view_));  // with this turn's reads
   fail_if_disk_hangs(now);
   links_.follow(view_);
   installer_.on_term(view_.term);
@@ -248,7 +249,7 @@ void Driver::carry_out(core::Effects& effects) {
   if (forwarders_ && core_.leads()) forwarders_->commands.follow(view_, applier_.started());
   append(effects.appended);
   if (forwarders_ && !core_.leads()) forwarders_->commands.follow(view_, applier_.started());
-  if (effects.lost_leadership) on_lost_leadership(effects.cannot_apply);
+  if (effects.lost_leadership) on_lost_leadership();
   if (effects.write) {
     std::optional<EntryView> entries = log_cache_.view(effects.write->append);
     PROA_ASSERT(entries.has_value());
@@ -339,9 +340,8 @@ void Driver::append(const EntryView& entries) {
 
 /// The new leader may keep or replace this server's uncommitted entries. The callers of committed
 /// ones still get their responses, unless this server cannot apply them.
-void Driver::on_lost_leadership(bool cannot_apply) {
+void Driver::on_lost_leadership() {
   callers_.fail_entries_from(next(view_.commit_index), leadership_lost_error(view_));
-  if (cannot_apply) fail_unapplied(cannot_apply_error(view_));
   links_.stop_replication();
   proposer_.on_lost_leadership();
   request_turn();  // the core refuses the proposals that wait in the inbox

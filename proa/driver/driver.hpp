@@ -129,7 +129,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void apply_next();
   void append(const std::vector<core::Appended>& appended);
   void append(const EntryView& entries);
-  void on_lost_leadership(bool cannot_apply);
+  void on_lost_leadership();
   void fail_if_disk_hangs(Instant now);
   void fail_unapplied(Error why);
   void send(core::Send message);

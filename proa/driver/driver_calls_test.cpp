@@ -125,12 +125,42 @@ TEST_F(DriverCallsWithLanes, RunsAQueryBeforeCommandsThatItNeedNotSee) {
 
 TEST_F(DriverCallsWithLanes, RefusesTheQueriesThatABatchLeavesWhileTheServerStops) {
   runtime->block_lane_until(Lane::fsm, scheduler.now() + 2ms);
+  runtime->block_lane_until(Lane::log, scheduler.now() + 200ms);
   read(ReadLevel::stale, Queries::kBatchTime);
   read(ReadLevel::stale);
   settle();
   shut_down();
   run_for(100ms);
-  EXPECT_EQ(answered(), "ok shutdown down");
+  EXPECT_EQ(answered(), "ok shutdown") << "although another lane is busy";
+  run_for(200ms);
+  EXPECT_EQ(answered(), "down");
+}
+
+TEST_F(DriverCallsWithLanes, FailsAReadThatIsConfirmedWhileALeaderThatCannotApplyIsReplaced) {
+  become_leader();
+  runtime->block_lane_until(Lane::fsm, scheduler.now() + 1min);
+  propose();
+  settle();
+  accept_everything_of("b");
+  const auto& control = transport->peers["b"]->control;
+  const AppendEntriesReply has_applied{.term = {2}, .success = true, .applied = {3}};
+  const Instant limit = scheduler.now() + 10s;
+  while (control.empty() || !std::holds_alternative<TimeoutNowRequest>(control.front().request)) {
+    ASSERT_LT(scheduler.now(), limit);
+    if (!control.empty()) answer("b", Channel::control, has_applied);
+    if (!transport->peers["b"]->append.empty()) accept_append("b");
+    settle();
+  }
+  read_index();
+  answer("b", Channel::control, TimeoutNowReply{});
+  settle();
+  answer("b", Channel::control, has_applied);
+  receive(RequestVoteRequest{.term = {3},
+                             .candidate = {.id = {"b"}, .address = {"b"}},
+                             .last_log = {.term = {2}, .index = {3}},
+                             .leadership_transfer = true});
+  settle();
+  EXPECT_EQ(answered(), "leadership_lost? leadership_lost");
 }
 
 const Server d{.id = {"d"}, .address = {"d"}};

@@ -6,8 +6,8 @@
 namespace proa::driver {
 namespace {
 
-/// A leader that leaves has three election timeouts to hand over, and as many again to apply
-/// what is committed. A transfer takes up to two. Then the tasks that run have as many to end.
+/// A leader that leaves has three election timeouts to hand over and to apply what is committed. A
+/// transfer takes up to two. Then the tasks that run have three more to end.
 Duration hand_over_limit(const Config& config) { return multiplied(config.election_timeout, 3); }
 
 /// Followers send commands to a former leader until they hear of the next term. A refusal lets them
@@ -85,7 +85,7 @@ void Driver::stop() {
   links_.close_all();
   callers_.fail_entries_from(next(view_.commit_index), shutdown_error(Outcome::unknown));
   callers_.refuse(parts_.inbox->take_calls(), not_executed);
-  callers_.refuse(queries_.take_waiting(), not_executed);
+  queries_.stop(not_executed);
   proposer_.stop(not_executed);
   callers_.fail_calls();
   if (forwarders_) {
@@ -141,8 +141,6 @@ void Driver::end() {
   leave_by_.disarm();
   fail_committed();
   callers_.refuse(queries_.take_running(), shutdown_error(Outcome::not_executed));
-  // A batch of slow queries that ended after stop() may have left some.
-  callers_.refuse(queries_.take_waiting(), shutdown_error(Outcome::not_executed));
   at_turn_end([listener = listener_, waiting = std::exchange(shutdown_waits_, {})]() mutable {
     listener->on_end();
     for (Promise<void>& promise : waiting)

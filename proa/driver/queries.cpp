@@ -48,13 +48,21 @@ void Queries::finished(Ran ran) {
     for (const std::shared_ptr<Query>& query : done)
       query->complete();
   });
+  refuse_if_stopped();
 }
 
-Queries::All Queries::take_waiting() {
+void Queries::stop(Error why) {
+  stopped_ = std::move(why);
   make_ready(LogIndex{UINT64_MAX});
-  All all{std::move_iterator{ready_.begin()}, std::move_iterator{ready_.end()}};
-  ready_.clear();
-  return all;
+  refuse_if_stopped();
+}
+
+void Queries::refuse_if_stopped() {
+  if (!stopped_ || ready_.empty()) return;
+  turn_.at_turn_end([refused = std::exchange(ready_, {}), why = *stopped_] {
+    for (const std::shared_ptr<Query>& query : refused)
+      query->refuse(why);
+  });
 }
 
 Queries::All Queries::take_after(LogIndex applied) {

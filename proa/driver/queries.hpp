@@ -3,6 +3,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "proa/driver/lane_task.hpp"
@@ -34,8 +35,8 @@ class Queries {
   }
   /// Starts the next batch if queries are ready and none are running. The batch may run inline.
   void start_next(LogIndex applied);
-  /// Takes all that are not running.
-  All take_waiting();
+  /// Refuses those that are not running, and later those that the running batch leaves.
+  void stop(Error why);
   /// Takes those that need a greater index.
   All take_after(LogIndex applied);
   /// Takes the callers of a running batch. The queries themselves run on.
@@ -49,6 +50,7 @@ class Queries {
   };
   void make_ready(LogIndex applied);
   void finished(Ran ran);
+  void refuse_if_stopped();
 
   std::shared_ptr<Runtime> runtime_;
   LaneExecutor& fsm_lane_;
@@ -58,6 +60,7 @@ class Queries {
   std::deque<std::shared_ptr<Query>> ready_;  ///< their index is applied; oldest first
   All running_;
   bool busy_ = false;
+  std::optional<Error> stopped_;
   Duration work_time_ = {};
   Lifetime lifetime_;
 };

@@ -50,12 +50,10 @@ TEST_F(SlowQueries, AreTakenBackOnlyIfTheyNeedMoreThanIsApplied) {
   EXPECT_EQ(run_batch(), "0 1 2");
   add(2);
   const Queries::All later = queries.take_after({1});
-  const Queries::All others = queries.take_waiting();
   EXPECT_EQ(later.size(), 1U);
-  EXPECT_EQ(others.size(), 3U);
-  EXPECT_EQ(queries.open(), 0U);
+  EXPECT_EQ(queries.open(), 3U);
   callers.refuse(later, {});
-  callers.refuse(others, {});
+  queries.stop({});
 }
 
 }  // namespace
