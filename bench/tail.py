@@ -31,11 +31,13 @@ def cells(name: str, rows: list[Row]) -> tuple[str, ...]:
 def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float, compact_bytes: int,
             turns: int) -> tuple[list[str], list[Bar]]:
     """`seconds`: of a turn. Its warm-up lets a snapshot of the turn before end."""
-    def load(clients: int, count: int = turns) -> writes.Load:
-        return writes.Load([clients] * count, seconds, warm_up=seconds / 5)
+    def load(clients: int) -> writes.Load:
+        return writes.Load([clients] * turns, seconds, warm_up=seconds / 5)
 
-    full = writes.run_load(writes.proa(binaries, "thread"), folder / "full", load(CLIENTS, 1))
-    rate = round(SHARE * full[CLIENTS]["commits_per_second"])
+    full = [*writes.proa(binaries, "thread"), "--turns", "--data", str(folder / "full"),
+            *load(CLIENTS).words()]
+    (full_rows,) = take_turns({"full load": full}, turns, seed=1).values()
+    rate = round(SHARE * summary(full_rows)["commits_per_second"])
     paced = [*writes.proa(binaries, "paced"), "--turns", "--compact-bytes", str(compact_bytes),
              *load(rate).words()]
     rows = take_turns({
