@@ -7,8 +7,8 @@
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, loads, tail,
 server, pauses, start, memory, restores, transfer and failover. Programs that are compared run in turn, so
-that other load affects all of them. --quick takes about a minute. --docs also writes tables, bars and a plot
-to docs/. The second line of options is for writes and machine; --against also measures the programs of
+that other load affects all of them. --quick takes one to two minutes. --docs also writes tables, bars and a
+plot to docs/. The second line of options is for writes and machine; --against also measures the programs of
 another build. The exit status is 1 only if a command failed.
 """
 
@@ -180,7 +180,7 @@ PARTS = {"writes": measure_writes, "machine": measure_machine, "tenfold": measur
 def parse_arguments():
     parser = argparse.ArgumentParser()
     parser.add_argument("binaries", type=pathlib.Path)
-    parser.add_argument("--quick", action="store_true", help="everything in about a minute")
+    parser.add_argument("--quick", action="store_true", help="everything in one to two minutes")
     parser.add_argument("--only", nargs="+", choices=PARTS, default=list(PARTS), metavar="PART",
                         help=f"any of: {' '.join(PARTS)}")
     parser.add_argument("--data", default=".", help="a folder on the disk to measure")

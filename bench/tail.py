@@ -48,7 +48,8 @@ def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float, compac
         BARE: [*writes.bare(binaries, folder, load(CLIENTS)), "--turns", "yes"],
     }, turns, seed=1)
     return ([table(COLUMNS, [cells(name, of) for name, of in rows.items()])],
-            [Bar(f"{DISTURBED}: p99.9 / p50", 5, spread(rows[DISTURBED]), at_most=True),
+            [Bar(f"{DISTURBED}: p99.9 / p50", 5, spread(rows[DISTURBED]) if compact_bytes else None,
+                 at_most=True, why="this run took no snapshots"),
              # A growing backlog would also have a small spread.
              Bar(f"{DISTURBED}: commits/s / the {QUIET}", 0.98,
                  summary(rows[DISTURBED])["commits_per_second"] / rate)])
