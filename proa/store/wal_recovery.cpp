@@ -58,8 +58,8 @@ class Recovery {
   FileSystem& files_;
   std::string directory_;
   std::vector<Candidate> candidates_;  ///< by sequence
-  std::vector<std::string>
-      unfinished_;         ///< segments without a batch whose creation was interrupted
+  /// Files whose creation was interrupted: a segment without a batch, a copy of the tail.
+  std::vector<std::string> unfinished_;
   std::size_t start_ = 0;  ///< the first candidate that belongs to the log
   std::size_t at_ = 0;     ///< the candidate being replayed
   RecoveredWal log_;       ///< the log so far; its tail is the segment being replayed
@@ -91,6 +91,7 @@ Result<void> Recovery::read() {
 Result<void> Recovery::find_candidates() {
   PROA_TRY(const auto entries, files_.list(directory_));
   for (const DirectoryEntry& entry : entries) {
+    if (entry.name == kCopy) unfinished_.push_back(entry.name);
     const auto name = parse_segment_name(entry.name);
     if (!name || entry.is_directory) continue;
     PROA_TRY(FoundSegment found, find_segment(files_, directory_, entry.name));

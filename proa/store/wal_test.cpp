@@ -284,6 +284,15 @@ TEST(Wal, RemovesASpareThatDoesNotFitTheDisk) {
   EXPECT_EQ(disk->bytes_used(), used);
 }
 
+// The power was cut during the copy, and the mark of the failed sync was lost.
+TEST(Wal, RemovesAnUnfinishedCopy) {
+  const auto disk = new_disk();
+  ASSERT_TRUE(Process(disk).log.write({.entries = commands(1, 3, 10)}));
+  ASSERT_TRUE(SimFileSystem(disk).open(kDirectory + "/tail.copy", OpenMode::create));
+  ASSERT_TRUE(Process(disk).opened);
+  EXPECT_FALSE(*SimFileSystem(disk).exists(kDirectory + "/tail.copy"));
+}
+
 TEST(Wal, RemovesACopyThatDoesNotFitTheDisk) {
   const auto disk = new_disk();
   {
