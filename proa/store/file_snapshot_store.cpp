@@ -23,6 +23,22 @@ bool newer(const SnapshotMeta& a, const SnapshotMeta& b) {
   return std::tie(a.last, a.id) > std::tie(b.last, b.id);
 }
 
+/// The first time that is later than those in the ids with this prefix. The id decides which of
+/// two snapshots with the same end is the newest, also if the clock went back between them.
+std::int64_t milliseconds_after(const std::vector<SnapshotMeta>& stored,
+                                const std::string& prefix) {
+  std::int64_t after = 1;
+  for (const SnapshotMeta& meta : stored) {
+    if (!meta.id.starts_with(prefix)) continue;
+    std::int64_t milliseconds = 0;
+    const char* const end = meta.id.data() + meta.id.size();
+    const auto parsed = std::from_chars(meta.id.data() + prefix.size(), end, milliseconds);
+    const bool is_time = parsed.ec == std::errc{} && milliseconds < INT64_MAX;
+    if (is_time) after = std::max(after, milliseconds + 1);
+  }
+  return after;
+}
+
 Failure crc_mismatch(const std::string& path) {
   return fail(Errc::corrupt, path + ": the state does not match its checksum (CRC mismatch)");
 }
@@ -142,24 +158,6 @@ class FileSnapshotStore::Folder {
     return metas;
   }
 
-  /// The first time that is later than those in the ids with this prefix. The id decides which of
-  /// two snapshots with the same end is the newest, also if the clock went back between them.
-  Result<std::int64_t> milliseconds_after(const std::string& prefix) const {
-    PROA_TRY(const bool has_folder, files_->exists(root_));
-    if (!has_folder) return std::int64_t{1};
-    PROA_TRY(const std::vector<SnapshotMeta> stored, list_all());
-    std::int64_t after = 1;
-    for (const SnapshotMeta& meta : stored) {
-      if (!meta.id.starts_with(prefix)) continue;
-      std::int64_t milliseconds = 0;
-      const char* const end = meta.id.data() + meta.id.size();
-      const auto parsed = std::from_chars(meta.id.data() + prefix.size(), end, milliseconds);
-      const bool is_time = parsed.ec == std::errc{} && milliseconds < INT64_MAX;
-      if (is_time) after = std::max(after, milliseconds + 1);
-    }
-    return after;
-  }
-
   /// The new name is synced before a file is removed: after a crash a snapshot with its old name
   /// and without meta.json would never be removed.
   Result<void> remove_finished(const std::string& id) {
@@ -169,11 +167,10 @@ class FileSnapshotStore::Folder {
     return remove(unfinished);
   }
 
-  /// Removes the oldest beyond `retain`.
-  Result<void> remove_old() {
-    PROA_TRY(const auto metas, list_all());
-    for (std::size_t i = retain_; i < metas.size(); ++i)
-      PROA_TRY(remove_finished(metas[i].id));
+  /// Removes the oldest of list_all() beyond `retain`.
+  Result<void> remove_old(const std::vector<SnapshotMeta>& stored) {
+    for (std::size_t i = retain_; i < stored.size(); ++i)
+      PROA_TRY(remove_finished(stored[i].id));
     return {};
   }
 
@@ -225,7 +222,8 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
       (void)folder_->remove(unfinished_);  // report the first error
       return published;
     }
-    (void)folder_->remove_old();  // this snapshot is stored; the next close tries again
+    // This snapshot is stored; after an error the next create tries again.
+    if (const auto stored = folder_->list_all()) (void)folder_->remove_old(*stored);
     return {};
   }
 
@@ -301,7 +299,14 @@ Result<std::unique_ptr<SnapshotSink>> FileSnapshotStore::create(const SnapshotMe
   named.size = 0;
   const std::string prefix =
       std::to_string(meta.last.term.value) + "-" + std::to_string(meta.last.index.value) + "-";
-  PROA_TRY(std::int64_t milliseconds, folder_->milliseconds_after(prefix));
+  std::vector<SnapshotMeta> stored;
+  PROA_TRY(const bool has_folder, folder_->files().exists(folder_->root()));
+  if (has_folder) {
+    PROA_TRY(stored, folder_->list_all());
+  }
+  // A crash may have left one too many. The new snapshot may need its space, or fit without it.
+  (void)folder_->remove_old(stored);
+  std::int64_t milliseconds = milliseconds_after(stored, prefix);
   if (unix_milliseconds_) milliseconds = std::max(milliseconds, unix_milliseconds_());
   for (bool taken = true; taken; ++milliseconds) {
     named.id = prefix + std::to_string(milliseconds);

@@ -257,6 +257,20 @@ TEST(FileSnapshotStore, KeepsRetainSnapshotsAndRemovesTheOldest) {
   EXPECT_EQ(files->list(kDirectory + "/snapshots").value().size(), 2U);
 }
 
+// A crash came before the oldest was removed. A disk for three snapshots has no room for a fourth.
+TEST(FileSnapshotStore, RemovesSnapshotsBeyondRetainBeforeItWritesAnother) {
+  const auto files = std::make_shared<SimFileSystem>(new_disk());
+  FileSnapshotStore before(files, kDirectory, options(3));
+  ASSERT_TRUE(before.open());
+  for (const std::uint64_t index : {10U, 20U, 30U})
+    ASSERT_TRUE(save(before, meta_at(1, index), "state"));
+  FileSnapshotStore snapshots(files, kDirectory, options(2));
+  ASSERT_TRUE(snapshots.open());
+  EXPECT_EQ(ids_of(before).size(), 3U);
+  ASSERT_TRUE(snapshots.create(meta_at(1, 40)));
+  EXPECT_EQ(ids_of(before), (std::vector<std::string>{"1-30-1000", "1-20-1000"}));
+}
+
 // recover_cluster stores the state again, at the same end and with another configuration.
 TEST(FileSnapshotStore, ALaterSnapshotIsNewerAlsoIfTheClockWentBack) {
   const auto files = std::make_shared<SimFileSystem>(new_disk());
