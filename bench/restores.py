@@ -18,7 +18,6 @@ from servers import Cluster, Process  # noqa: E402
 
 VALUE_BYTES = 1024
 MISSED_WRITES = 50_000  # more than the leader keeps behind a snapshot and the follower's socket holds
-IDLE_SECONDS = 2  # the allocator returns freed memory within about one
 
 
 class Step(NamedTuple):
@@ -40,7 +39,9 @@ def wait_for_restore(follower: Process, index: int) -> None:
         pass
 
 
-def measure(program: pathlib.Path, folder: pathlib.Path, keys: int, snapshots: int) -> list[Step]:
+def measure(program: pathlib.Path, folder: pathlib.Path, keys: int, snapshots: int,
+            idle_seconds: float) -> list[Step]:
+    """`idle_seconds`: after each step. The allocator returns freed memory within about one."""
     cluster = Cluster(program, folder)
     try:
         cluster.start_all()
@@ -49,7 +50,7 @@ def measure(program: pathlib.Path, folder: pathlib.Path, keys: int, snapshots: i
         port, client = cluster.member(leader).clients, cluster.client(leader)
 
         def step(name: str) -> Step:
-            time.sleep(IDLE_SECONDS)
+            time.sleep(idle_seconds)
             return Step(name, mebibytes(follower, "VmRSS"), mebibytes(follower, "VmHWM"))
 
         write(port, keys, 5 * keys)  # random keys: all but 1 % of them exist then

@@ -152,7 +152,8 @@ def measure_restores(arguments):
     with folder_for(arguments, "restores") as folder:
         steps = restores.measure(arguments.binaries / "proa", folder,
                                  keys=20_000 if arguments.quick else 200_000,
-                                 snapshots=2 if arguments.quick else 6)
+                                 snapshots=2 if arguments.quick else 6,
+                                 idle_seconds=0.2 if arguments.quick else 2)
     return [restores.restores_table(steps)], restores.restores_bars(steps)
 
 

@@ -137,11 +137,16 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
       {"stages_us", json::value_from(stages.take_medians())}};
 }
 
+/// Then gives the server the default timeouts. Shorter ones have made it campaign sooner.
 Result<void> wait_until_leading(Raft& raft) {
-  for (int tries = 0; tries < 600; ++tries) {
+  ReloadableConfig config = raft.reloadable_config();
+  config.heartbeat_timeout = Config{}.heartbeat_timeout;
+  config.election_timeout = Config{}.election_timeout;
+  for (int tries = 0; tries < 3000; ++tries) {
     const Status status = raft.status();
-    if (status.role == Role::leader && status.commit_index >= LogIndex{2}) return {};
-    std::this_thread::sleep_for(50ms);
+    if (status.role == Role::leader && status.commit_index >= LogIndex{2})
+      return raft.reload(config);
+    std::this_thread::sleep_for(10ms);
   }
   return fail(Errc::deadline, "no leadership within 30 s");
 }

@@ -24,7 +24,8 @@ Result<RunningServer> start_server(const ServerOptions& options) {
   if (self == nullptr) return fail(Errc::invalid_config, options.id + " is not among the servers");
   Config config;
   config.local_id = {options.id};
-  config.heartbeat_timeout = config.election_timeout = options.leads ? Duration{1s} : Duration{8s};
+  config.heartbeat_timeout = config.election_timeout =
+      options.leads ? config.leader_lease_timeout : Duration{8s};
   config.snapshot_threshold = std::uint64_t{1} << 40;
   config.snapshot_threshold_bytes = std::uint64_t{1} << 60;
   if (options.compact_bytes > 0) {
