@@ -168,12 +168,12 @@ struct DriverOfAServer : ::testing::Test {
       text += (text.empty() ? "" : " ") + answer;
     return text;
   }
-  void receive_append(LogPosition prev, EntryView entries, Term term = {2}) {
+  void receive_append(LogPosition prev, EntryView entries, Term term = {2}, LogIndex commit = {}) {
     const AppendEntriesRequest request{.term = term,
                                        .leader = {.id = {"b"}, .address = {"b"}},
                                        .prev_log = prev,
                                        .entries = std::move(entries),
-                                       .leader_commit = {}};
+                                       .leader_commit = commit};
     runtime->loop().post([this, request] {
       transport->events->on_request(Request{request}, [this](Result<Reply> reply) {
         const bool success = reply && std::get<AppendEntriesReply>(*reply).success;

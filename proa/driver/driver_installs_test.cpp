@@ -170,7 +170,7 @@ TEST_F(DriverInstalls, AreCancelledWhenTheServerStops) {
 
 // The answer waits, because the leader sends a snapshot again as soon as it has it.
 TEST_F(DriverInstalls, ThatTheStateMachineRefusesLeaveTheServerAsItWas) {
-  receive_append({.term = {1}, .index = {1}}, entries_at(2, {2}));
+  receive_append({.term = {1}, .index = {1}}, entries_at(2, {2}), {2}, /*commit=*/{2});
   settle();
   const LogPosition before = listener->view.last_log;
   fsm->refuses_bytes = 12;
@@ -197,6 +197,23 @@ TEST_F(DriverInstalls, ThatTheStateMachineRefusesLeaveTheServerAsItWas) {
   next->finish({});
   settle();
   EXPECT_EQ(listener->view.snapshot, (LogPosition{{2}, {9}}));
+}
+
+// As in a store that keeps one snapshot: the second takes the place of the one that the log begins
+// behind.
+TEST_F(DriverInstalls, ThatAreRefusedStopTheServerIfTheyReplacedItsOnlySnapshot) {
+  fsm->refuses_bytes = 12;
+  for (const std::uint64_t size : {11U, 12U}) {
+    if (stored() > 0) {
+      ASSERT_TRUE(snapshots->remove(snapshots->list()->front().id));
+    }
+    const auto state = receive_snapshot({{2}, {size}}, size);
+    state->try_push(chunk_of(size));
+    state->finish({});
+    settle();
+    EXPECT_EQ(listener->failure.has_value(), size == 12);
+  }
+  EXPECT_EQ(stored(), 1U);
 }
 
 // The state machine may then hold half a state.

@@ -40,17 +40,23 @@ void SnapshotInstaller::cancel(const std::string& why) {
 
 void SnapshotInstaller::on_stored(Result<std::string> id) {
   install_->receiver.reset();
-  if (id) {
-    return around_.applier.restore(parts_.snapshots, *id, install_->request.snapshot.last.index,
-                                   lifetime_.guard([this, id = *id](Result<void> result) {
-                                     on_restored(id, std::move(result));
-                                   }));
-  }
+  if (id) return restore(*id);
   log(*parts_.logger, LogLevel::warn, "a snapshot was not received: " + to_string(id.error()));
   if (id.error().code == Errc::io_error) around_.pause.refuse_next(id.error());  // a full disk
   const core::SnapshotInstalled failed{.id = install_->id, .error = std::move(id).error()};
   install_.reset();
   around_.turn.step(failed);
+}
+
+/// A refusal counts also after stop(): the next start should not find that snapshot.
+void SnapshotInstaller::restore(const std::string& id) {
+  install_->had_snapshot = has_snapshot_();
+  around_.applier.restore(
+      parts_.snapshots, id, install_->request.snapshot.last.index, [this, id](Result<void> result) {
+        if (!has_stopped_) return on_restored(id, std::move(result));
+        if (result || result.error().outcome != Outcome::not_executed) return;
+        warn_if_kept(remove_refused(*parts_.snapshots, id, install_->had_snapshot));
+      });
 }
 
 /// The server stops if the state machine may hold half a state. Callers whose entries the snapshot
@@ -78,12 +84,12 @@ void SnapshotInstaller::on_restored(const std::string& id, Result<void> result) 
   around_.turn.step(core::SnapshotInstalled{.id = done.id});
 }
 
-/// The log begins behind the newest snapshot of this server, so that one must be left.
+/// The log begins behind the newest snapshot of this server, so that one must be left. If it is
+/// still being written, that ends first on the same lane.
 void SnapshotInstaller::discard(const std::string& id, Error why) {
-  const bool needs_snapshot = around_.applier.applied() > LogIndex{};
   around_.snapshot_lane.post(lane_task(
       parts_.runtime,
-      [snapshots = parts_.snapshots, id, needs_snapshot] {
+      [snapshots = parts_.snapshots, id, needs_snapshot = install_->had_snapshot] {
         return remove_refused(*snapshots, id, needs_snapshot);
       },
       lifetime_.guard([this, why = std::move(why)](const Result<bool>& removed) {
@@ -99,17 +105,21 @@ void SnapshotInstaller::on_discarded(Error why, const Result<bool>& removed) {
   log(*parts_.logger, LogLevel::error,
       why.detail + ". This server keeps its state and asks for a snapshot again in " +
           to_string(SnapshotPause::kPause));
-  if (!removed) {
-    log(*parts_.logger, LogLevel::warn,
-        "the next start tries that snapshot first, because it cannot be removed: " +
-            removed.error().detail);
-  }
+  warn_if_kept(removed);
   const Install done = *std::exchange(install_, std::nullopt);
   around_.pause.refuse_next(why);
   around_.turn.step(core::SnapshotInstalled{.id = done.id, .error = std::move(why)});
 }
 
+void SnapshotInstaller::warn_if_kept(const Result<bool>& removed) const {
+  if (removed) return;
+  log(*parts_.logger, LogLevel::warn,
+      "the next start tries the refused snapshot first, because it cannot be removed: " +
+          removed.error().detail);
+}
+
 void SnapshotInstaller::stop() {
+  has_stopped_ = true;
   lifetime_.end();
   if (install_) install_->receiver.reset();
 }

@@ -25,8 +25,9 @@ class SnapshotInstaller {
     SnapshotPause& pause;
     Turn& turn;
   };
-  SnapshotInstaller(SnapshotReceiverParts parts, Surroundings around)
-      : parts_(std::move(parts)), around_(around) {}
+  /// `has_snapshot`: see SnapshotTaker::has_snapshot.
+  SnapshotInstaller(SnapshotReceiverParts parts, Surroundings around, Fn<bool()> has_snapshot)
+      : parts_(std::move(parts)), around_(around), has_snapshot_(std::move(has_snapshot)) {}
 
   void start(core::RequestId id, const IncomingSnapshot& incoming);
   bool busy() const { return install_.has_value(); }
@@ -40,7 +41,7 @@ class SnapshotInstaller {
   void on_next_request(const InstallSnapshotRequest& request, const core::View& now);
   /// Cancels the transfer if its leader has been replaced.
   void on_term(Term term);
-  /// Cancels the transfer and calls nothing any more.
+  /// Cancels the transfer and tells the core nothing any more.
   void stop();
 
  private:
@@ -48,16 +49,21 @@ class SnapshotInstaller {
     core::RequestId id = {};
     InstallSnapshotRequest request = {};
     std::unique_ptr<SnapshotReceiver> receiver = {};  ///< nullptr once the snapshot is stored
+    bool had_snapshot = false;                        ///< at that moment
   };
   void cancel(const std::string& why);
   void on_stored(Result<std::string> id);
+  void restore(const std::string& id);
   void on_restored(const std::string& id, Result<void> result);
   void discard(const std::string& id, Error why);
   void on_discarded(Error why, const Result<bool>& removed);
+  void warn_if_kept(const Result<bool>& removed) const;
 
   SnapshotReceiverParts parts_;
   Surroundings around_;
+  Fn<bool()> has_snapshot_;
   std::optional<Install> install_;
+  bool has_stopped_ = false;
   Lifetime lifetime_;
 };
 

@@ -26,7 +26,8 @@ struct SnapshotInstallerOfAFollower : PartsOfADriver {
                                .callers = callers,
                                .snapshot_lane = *snapshot_lane,
                                .pause = pause,
-                               .turn = turn}};
+                               .turn = turn},
+                              [] { return false; }};
 };
 
 TEST_F(SnapshotInstallerOfAFollower, StoresTheSnapshotRestoresItAndTellsTheCore) {
@@ -81,16 +82,18 @@ TEST_F(SnapshotInstallerOfAFollower, StopsTheServerWhenTheStateBeforeIsLostToo) 
   EXPECT_TRUE(turn.inputs.empty());
 }
 
-// The store keeps one snapshot: the leader's took the place of this server's own, which its log
-// begins behind.
-TEST_F(SnapshotInstallerOfAFollower, StopsTheServerWhenTheRefusedSnapshotReplacedItsOnlyOne) {
-  applier.restored({5});
+TEST_F(SnapshotInstallerOfAFollower, RemovesASnapshotThatIsRefusedDuringAStop) {
   fsm->refuses_bytes = 12;
   installer.start({4}, incoming(12));
-  send_state(12);
+  state->try_push(SharedBytes::take(std::vector<std::byte>(12)));
+  state->finish({});
+  while (!applier.long_work() && scheduler.run_next()) {
+  }
+  ASSERT_EQ(snapshots->list()->size(), 1U);
+  installer.stop();
   settle();
-  ASSERT_TRUE(turn.failure.has_value());
-  EXPECT_EQ(snapshots->list()->size(), 1U);
+  EXPECT_TRUE(turn.inputs.empty());
+  EXPECT_TRUE(snapshots->list()->empty());
 }
 
 TEST_F(SnapshotInstallerOfAFollower, CancelsTheTransferWhenItsLeaderIsReplaced) {

@@ -66,6 +66,8 @@ class SnapshotTaker {
   /// Opens a stored snapshot for a caller: `id`, or the newest one if that is empty.
   void open(std::string id, Promise<OpenSnapshot> promise);
   bool busy() const { return busy_; }
+  /// The log may begin behind a snapshot, now or when the one that is being taken is stored.
+  bool has_snapshot() { return busy_ || current_point_().newest.index != LogIndex{}; }
   /// The log gets at most so many more bytes.
   void on_appended(std::size_t bytes);
   /// Starts a snapshot if one is due and can start now. Once in every turn, not after stop().

@@ -39,9 +39,11 @@ class SnapshotStore {
   virtual Result<std::unique_ptr<SnapshotSink>> create(const SnapshotMeta& meta) = 0;
   /// Newest first: by term, then by index, then by the order of their creation.
   virtual Result<std::vector<SnapshotMeta>> list() const = 0;
-  /// The source may outlive this store and overlap its calls. Errors: snapshot_not_found, corrupt.
+  /// The source may outlive this store and overlap its calls. Errors: snapshot_not_found, corrupt;
+  /// io_error if it may be readable later. After the first two a start tries an older snapshot.
   virtual Result<OpenSnapshot> open(const std::string& id) const = 0;
-  /// Removes a snapshot that the state machine refuses. For Raft::restore the loop calls it.
+  /// Removes a snapshot that the state machine refuses. For Raft::restore and during a shutdown the
+  /// loop calls it.
   virtual Result<void> remove(const std::string& id) {
     return fail(Errc::io_error, "this snapshot store cannot remove " + id);
   }
