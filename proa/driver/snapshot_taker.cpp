@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "proa/driver/errors.hpp"
+#include "proa/driver/fsm_snapshot.hpp"
 #include "proa/driver/log.hpp"
 
 namespace proa::driver {
@@ -13,28 +14,6 @@ constexpr std::uint64_t kLogBytesOfUnknownDisk = std::uint64_t{1} << 30;
 constexpr std::uint64_t kChecksPerLog = 8;
 /// After a failure, unless a caller asks. Each attempt may write until the disk is full.
 constexpr Duration kRetryPause = std::chrono::seconds{5};
-
-/// Counts the bytes that it passes on, and calls back after the first write.
-class CountingSink final : public SnapshotSink {
- public:
-  CountingSink(SnapshotSink& inner, Fn<void()> after_first_write)
-      : inner_(inner), after_first_write_(std::move(after_first_write)) {}
-  Result<void> write(ByteView bytes) override {
-    bytes_ += bytes.size();
-    Result<void> written = inner_.write(bytes);
-    if (Fn<void()> call = std::exchange(after_first_write_, {})) call();
-    return written;
-  }
-  Result<void> close() override { return inner_.close(); }
-  Result<void> cancel() override { return inner_.cancel(); }
-  const std::string& id() const override { return inner_.id(); }
-  std::uint64_t bytes() const { return bytes_; }
-
- private:
-  SnapshotSink& inner_;
-  Fn<void()> after_first_write_;
-  std::uint64_t bytes_ = 0;
-};
 
 Result<OpenSnapshot> open_in(const SnapshotStore& snapshots, const std::string& id) {
   if (!id.empty()) return snapshots.open(id);
@@ -71,21 +50,10 @@ struct SnapshotTaker::Job {
     PROA_TRY(const std::unique_ptr<SnapshotSink> sink, store.create(meta));
     const Instant created = runtime.now();
     create_took = created - start;
-    PROA_TRY(fill(*sink));
+    PROA_TRY(meta.size, write_snapshot(**view, *sink, std::move(after_first_write)));
+    meta.id = sink->id();
     persist_took = runtime.now() - created;
     return {};
-  }
-
-  Result<void> fill(SnapshotSink& sink) {
-    CountingSink counting{sink, std::move(after_first_write)};
-    Result<void> copied = (*view)->write_to(counting);
-    if (!copied) {
-      (void)sink.cancel();  // the first error says more
-      return copied;
-    }
-    meta.id = sink.id();
-    meta.size = counting.bytes();
-    return sink.close();
   }
 };
 

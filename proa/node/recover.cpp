@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "proa/driver/fsm_snapshot.hpp"
 #include "proa/driver/hard_state.hpp"
 #include "proa/model/replaced_log.hpp"
 #include "proa/node/detail/find_cluster.hpp"
@@ -31,11 +32,7 @@ Result<ClusterId> cluster_in(const std::optional<SnapshotMeta>& snapshot, const 
 Result<void> store(Fsm& fsm, SnapshotStore& snapshots, const SnapshotMeta& meta) {
   PROA_TRY(const std::unique_ptr<Fsm::Snapshot> state, fsm.snapshot());
   PROA_TRY(const std::unique_ptr<SnapshotSink> sink, snapshots.create(meta));
-  if (Result<void> written = state->write_to(*sink); !written) {
-    (void)sink->cancel();  // the first error says more
-    return written;
-  }
-  PROA_TRY(sink->close());
+  PROA_TRY(driver::write_snapshot(*state, *sink));
   PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
   if (!stored.empty() && stored.front().last == meta.last &&
       stored.front().configuration != meta.configuration) {

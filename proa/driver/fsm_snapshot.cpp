@@ -1,0 +1,51 @@
+#include "proa/driver/fsm_snapshot.hpp"
+
+#include <string>
+#include <utility>
+
+namespace proa::driver {
+namespace {
+
+/// What write_to gets. It passes on only the writes, and keeps the first error.
+class WatchedSink final : public SnapshotSink {
+ public:
+  WatchedSink(SnapshotSink& inner, Fn<void()> after_first_write)
+      : inner_(inner), after_first_write_(std::move(after_first_write)) {}
+
+  Result<void> write(ByteView bytes) override {
+    bytes_ += bytes.size();
+    if (result_) result_ = inner_.write(bytes);
+    if (Fn<void()> call = std::exchange(after_first_write_, {})) call();
+    return result_;
+  }
+  Result<void> close() override { return result_; }
+  Result<void> cancel() override {
+    if (result_) result_ = fail(Errc::io_error, "the state machine cancelled snapshot " + id());
+    return {};
+  }
+  const std::string& id() const override { return inner_.id(); }
+  std::uint64_t bytes() const { return bytes_; }
+
+ private:
+  SnapshotSink& inner_;
+  Fn<void()> after_first_write_;
+  Result<void> result_;
+  std::uint64_t bytes_ = 0;
+};
+
+}  // namespace
+
+Result<std::uint64_t> write_snapshot(Fsm::Snapshot& state, SnapshotSink& sink,
+                                     Fn<void()> after_first_write) {
+  WatchedSink watched{sink, std::move(after_first_write)};
+  Result<void> written = state.write_to(watched);
+  if (written) written = watched.close();
+  if (!written) {
+    (void)sink.cancel();  // the first error says more
+    return fail(std::move(written).error());
+  }
+  PROA_TRY(sink.close());
+  return watched.bytes();
+}
+
+}  // namespace proa::driver

@@ -1,0 +1,67 @@
+#include "proa/driver/fsm_snapshot.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+
+namespace proa::driver {
+namespace {
+
+/// Notes each call, and fails the one that is named.
+struct NotingSink final : SnapshotSink {
+  Result<void> write(ByteView bytes) override { return note(std::string{text_of(bytes)}); }
+  Result<void> close() override { return note("close"); }
+  Result<void> cancel() override { return note("cancel"); }
+  const std::string& id() const override { return name; }
+  Result<void> note(const std::string& call) {
+    calls += call + " ";
+    return call == fails ? Result<void>{fail(Errc::io_error, "no space")} : Result<void>{};
+  }
+
+  std::string name = "1-2-3";
+  std::string fails;
+  std::string calls;
+};
+
+/// Writes `ab` and `c`, then calls `end`. It ignores every error.
+struct CarelessState final : Fsm::Snapshot {
+  explicit CarelessState(Result<void> (SnapshotSink::*last)()) : end(last) {}
+  Result<void> write_to(SnapshotSink& sink) override {
+    (void)sink.write(view_of("ab"));
+    (void)sink.write(view_of("c"));
+    (void)(sink.*end)();
+    return {};
+  }
+  Result<void> (SnapshotSink::*end)();
+};
+
+// A state machine of hashicorp/raft closes the sink itself.
+TEST(WriteSnapshot, ClosesOnceAndCountsTheBytes) {
+  NotingSink sink;
+  CarelessState state{&SnapshotSink::close};
+  const auto bytes = write_snapshot(state, sink, [&] { sink.calls += "first "; });
+  EXPECT_EQ(bytes.value(), 3U);
+  EXPECT_EQ(sink.calls, "ab first c close ");
+}
+
+TEST(WriteSnapshot, FailsAfterAnErrorThatTheStateMachineIgnores) {
+  for (const auto& [fails, calls] : {std::pair{"ab", "ab cancel "}, {"close", "ab c close "}}) {
+    NotingSink sink;
+    sink.fails = fails;
+    CarelessState state{&SnapshotSink::close};
+    EXPECT_EQ(write_snapshot(state, sink).error().detail, "no space");
+    EXPECT_EQ(sink.calls, calls);
+  }
+}
+
+TEST(WriteSnapshot, FailsIfTheStateMachineCancels) {
+  NotingSink sink;
+  CarelessState state{&SnapshotSink::cancel};
+  EXPECT_EQ(write_snapshot(state, sink).error().detail,
+            "the state machine cancelled snapshot 1-2-3");
+  EXPECT_EQ(sink.calls, "ab c cancel ");
+}
+
+}  // namespace
+}  // namespace proa::driver
