@@ -63,6 +63,13 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
   PROA_TRY(const std::optional<SnapshotMeta> snapshot,
            restore_newest(guarded, stores.snapshots, *config.logger));
   const LogIndex covered = snapshot ? snapshot->last.index : LogIndex{};
+  if (next(covered) < log.log.entries.first) {
+    return fail(Errc::corrupt,
+                "the log starts at index " + to_string(log.log.entries.first) +
+                    " but no usable snapshot ends after " + to_string(covered) +
+                    ": the entries between them are lost. Keep this data directory, and recover "
+                    "the cluster from another server or restore a backup");
+  }
   LogPosition last = last_of(log, snapshot);
   PROA_TRY(replay(guarded, stores.logs, {.first = next(covered), .last = last.index}, config));
   // The state machine may have stored entries that a damaged log has lost. It would skip new

@@ -169,6 +169,20 @@ TEST_F(Recovery, FailsIfTheNewestSnapshotCannotBeReadNow) {
   EXPECT_EQ(fsm.text, "");
 }
 
+// The log is empty after an installed snapshot, so no read of it fails.
+TEST_F(Recovery, FailsIfTheLogBeginsBehindTheUsableSnapshots) {
+  ASSERT_TRUE(logs.write({.restart_after = LogPosition{{1}, {5}}}));
+  ASSERT_TRUE(driver::save(stable, HardState{.term = {1}}));
+  for (const bool has_snapshots : {false, true}) {
+    if (has_snapshots) store({{1}, {3}}, "old");
+    if (has_snapshots) store({{1}, {5}}, "corrupt");
+    const Result<void> done = recover_cluster(config(), fsm, stores(), alone());
+    ASSERT_FALSE(done);
+    EXPECT_EQ(done.error().code, Errc::corrupt);
+    EXPECT_EQ(logs.open()->log.entries.first, LogIndex{6});
+  }
+}
+
 TEST_F(Recovery, FailsIfThereAreSnapshotsAndNoneCanBeRead) {
   store({{1}, {5}}, "corrupt");
   EXPECT_EQ(restore_newest(fsm, snapshots, *Config{}.logger).error().code, Errc::corrupt);
