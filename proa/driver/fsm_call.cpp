@@ -19,6 +19,16 @@ class Call final : public Responses {
 
   bool is_stored(const Entry& entry) const { return entry.index <= done_; }
 
+  /// A command that a caller waits for is new, so the state machine cannot have it.
+  Result<void> skip(const Entry& entry) const {
+    if (answers_.wanted.empty() || !answers_.wanted[entry.index.value - first_.value]) return {};
+    return fail(Errc::corrupt, "a new command has index " + to_string(entry.index) +
+                                   ", but the state machine has stored the entries up to " +
+                                   to_string(done_) +
+                                   ": its storage is of another or a longer log. Empty that "
+                                   "storage, or call recover_cluster with it");
+  }
+
   void add(const Entry& entry) {
     commands_.push_back({.index = entry.index,
                          .term = entry.term,
@@ -57,7 +67,8 @@ Result<void> run(Fsm& fsm, const Entry& entry, Call& call, LogIndex& last_change
   switch (entry.kind) {
     case EntryKind::command:
       last_change = entry.index;
-      if (!call.is_stored(entry)) call.add(entry);
+      if (call.is_stored(entry)) return call.skip(entry);
+      call.add(entry);
       return {};
     case EntryKind::noop:
     case EntryKind::barrier:

@@ -3,6 +3,7 @@
 
 #include "proa/driver/fsm_restore.hpp"
 #include "proa/driver/hard_state.hpp"
+#include "proa/model/replaced_log.hpp"
 #include "proa/node/detail/create.hpp"
 #include "proa/node/detail/find_cluster.hpp"
 #include "proa/node/detail/forwarded_calls.hpp"
@@ -26,22 +27,32 @@ Result<void> check_parts(const RaftParts& parts) {
   return {};
 }
 
+/// A server may stop after it has stored a leader's snapshot and before it has restored it. An
+/// index of 0 may be of a state machine that tells none. Then the log shows that, unless an
+/// operator has copied the snapshot into a new directory.
+bool may_lack(const Fsm& fsm, LogPosition snapshot, const core::StoredState& stored) {
+  const LogIndex durable = fsm.durable_index();
+  if (durable != LogIndex{}) return durable < snapshot.index;
+  const EntriesSummary& log = stored.log.log;
+  if (stored.hard_state.term == Term{} || snapshot.index < log.entries.first) return false;
+  return log.entries.last < snapshot.index || is_replaced(log, snapshot);
+}
+
 /// The snapshot that the state machine starts from.
-Result<std::optional<SnapshotMeta>> snapshot_of(const RaftParts& parts) {
+Result<std::optional<SnapshotMeta>> snapshot_of(const RaftParts& parts,
+                                                const core::StoredState& restored) {
   if (parts.config.no_snapshot_restore_on_start) {
     PROA_TRY(std::vector<SnapshotMeta> stored, parts.snapshots->list());
     if (stored.empty()) return std::optional<SnapshotMeta>{};
-    // A server may stop after it has stored a leader's snapshot and before it has restored it.
-    const LogIndex durable = parts.fsm->durable_index();
-    const bool lacks_entries = durable != LogIndex{} && durable < stored.front().last.index;
-    if (!lacks_entries) return std::optional{std::move(stored.front())};
+    if (!may_lack(*parts.fsm, stored.front().last, restored))
+      return std::optional{std::move(stored.front())};
   }
   const Runtime& runtime = *parts.transport->runtime();
   const Instant begun = runtime.now();
-  PROA_TRY(std::optional<SnapshotMeta> restored,
+  PROA_TRY(std::optional<SnapshotMeta> newest,
            restore_newest(*parts.fsm, *parts.snapshots, *parts.config.logger));
-  if (restored) driver::report_restore(*parts.config.metrics, runtime.now() - begun);
-  return restored;
+  if (newest) driver::report_restore(*parts.config.metrics, runtime.now() - begun);
+  return newest;
 }
 
 /// Reads the state from disk and restores the newest snapshot into the state machine.
@@ -53,7 +64,7 @@ Result<core::StoredState> recover(const RaftParts& parts) {
   PROA_TRY(restored.log, parts.logs->open());
   PROA_TRY(driver::check_log(*parts.stable, restored.log));
   PROA_TRY(parts.snapshots->open());
-  PROA_TRY(restored.snapshot, snapshot_of(parts));
+  PROA_TRY(restored.snapshot, snapshot_of(parts, restored));
   if (restored.snapshot) {
     parts.config.metrics->set_gauge(metric::kSnapshotBytes, metric_value(restored.snapshot->size));
   }

@@ -134,6 +134,24 @@ TEST_F(OwnStorage, GetsALaterSnapshotEvenIfTheStartShouldRestoreNone) {
   EXPECT_EQ(database.restores, 1);
 }
 
+// Its index is 0, like that of a state machine which tells none.
+TEST_F(OwnStorage, GetsItsFirstSnapshotEvenIfTheStartShouldRestoreNone) {
+  config.no_snapshot_restore_on_start = true;
+  store_snapshot({50}, 40);
+  run_and_add(1);
+  EXPECT_EQ(database.total, 41);
+}
+
+TEST_F(OwnStorage, GetsNoSnapshotThatWasCopiedIntoANewDirectoryIfTheStartShouldRestoreNone) {
+  config.no_snapshot_restore_on_start = true;
+  logs = std::make_shared<MemoryLogStore>();
+  stable = std::make_shared<MemoryStableStore>();
+  store_snapshot({50}, 40);
+  run_and_add(0);
+  run_and_add(0);
+  EXPECT_EQ(database.restores, 0);
+}
+
 TEST_F(OwnStorage, GetsAnOlderSnapshotAfterARestoreThatHasFailedHalfway) {
   run_and_add(3);
   std::unique_ptr<Raft> raft = start();
@@ -169,6 +187,15 @@ TEST_F(OwnStorage, GivesNoSnapshotWhileItIsAheadOfItsServer) {
   const Result<SnapshotMeta> taken = await(raft->snapshot());
   ASSERT_TRUE(taken) << to_string(taken.error());
   EXPECT_EQ(taken->last.index, stored);
+}
+
+// An operator has founded the cluster anew, and has kept the database.
+TEST_F(OwnStorage, StopsTheServerInsteadOfSkippingANewCommand) {
+  database = {.total = 13, .index = {50}};
+  const std::unique_ptr<Raft> raft = start();
+  ASSERT_TRUE(await(raft->wait_leader()));
+  ASSERT_FALSE(await(raft->apply(bytes_of(std::int64_t{1}))));
+  EXPECT_EQ(await(raft->stopped())->code, Errc::corrupt);
 }
 
 // The end of the log was damaged, but the state machine has its commands.

@@ -51,6 +51,8 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
       was_touched = true;
       restored = restore_logged(fsm, *snapshot, logger);
     }
+    if (restored && !failures.empty())
+      driver::log(logger, LogLevel::warn, "uses snapshot " + meta.id + " instead of:" + failures);
     if (restored) return std::optional{std::move(snapshot->meta)};
     // The snapshot may be intact and readable later. The log may begin behind its end, so an older
     // snapshot would not do.
