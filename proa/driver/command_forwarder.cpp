@@ -215,12 +215,17 @@ void CommandForwarder::follow_leader(const core::View& view) {
   around_.leader.follow(leader_);
 }
 
-/// The entry at this index is committed, so its term tells whether it is the caller's command.
+/// The entry at this index is committed, so its term tells whether it is the caller's command. The
+/// end of a snapshot does not: that may be of a restore which the cluster has lost.
 void CommandForwarder::await_entry(Places::node_type placed, LogIndex started) {
   const LogIndex index = placed.key();
   Placed& caller = placed.mapped();
   const std::optional<Term> term = around_.core.term_at(index);
-  if (term && *term != caller.term) return fail(std::move(caller.waiter), replaced_error(leader_));
+  if (term && *term != caller.term) {
+    const bool is_sure = index != around_.core.view().snapshot.index;
+    return fail(std::move(caller.waiter),
+                is_sure ? replaced_error(leader_) : lost_response_error(index));
+  }
   PendingEntries& entries = around_.callers.entries();
   if (!term || index <= started || !entries.takes(index))
     return fail(std::move(caller.waiter), lost_response_error(index));

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 
 #include "proa/node/detail/cluster_fixture_test.hpp"
@@ -78,7 +79,7 @@ TEST_P(Forwarding, EveryServerAppliesCommandsAndGivesItsOwnResponse) {
   EXPECT_TRUE(barrier) << to_string(barrier.error());
 }
 
-// The snapshot has the index of the next leader's first entry, or a later one.
+// The snapshot has the index of the next leader's first entry, of its second, or a later one.
 TEST_P(Forwarding, AServerWithTheStateOfALostRestoreAnswersNoRead) {
   found_forwarding({.adjust = [](testing::SimClusterOptions& options) {
     options.make_fsm = [](std::size_t) { return std::make_shared<TextFsm>(); };
@@ -87,7 +88,7 @@ TEST_P(Forwarding, AServerWithTheStateOfALostRestoreAnswersNoRead) {
   ASSERT_TRUE(apply(first, 1));
   ASSERT_TRUE(await(raft(first).snapshot()));
   OpenSnapshot backup = await(raft(first).open_snapshot()).value();
-  backup.meta.last.index = backup.meta.last.index + GetParam() % 2 * 100;
+  backup.meta.last.index = backup.meta.last.index + std::array{0U, 1U, 100U}.at(GetParam() % 3);
   run_for(1s);
   cluster->on_restore([&](std::size_t, LogIndex) {
     cut_off(first);
@@ -115,7 +116,8 @@ TEST_P(Forwarding, AServerWithTheStateOfALostRestoreAnswersNoRead) {
   go_on();
   const auto later = watch(raft(first).read(ReadLevel::linearizable, [] { return 1; }));
   go_on();
-  EXPECT_TRUE(*command && !**command);
+  ASSERT_TRUE(*command && !**command);
+  EXPECT_EQ((*command)->error().outcome, Outcome::unknown) << "the others have applied it";
   EXPECT_TRUE(*later && !**later);
 }
 
