@@ -205,6 +205,7 @@ void CallForwarder::complete(Call call, LogIndex index) {
 }
 
 void CallForwarder::refuse(Call call, Error why) {
+  around_.turn.name_published(why);
   std::vector<Call> one;
   one.push_back(std::move(call));
   around_.callers.refuse(std::move(one), why);

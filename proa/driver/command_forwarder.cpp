@@ -294,6 +294,7 @@ void CommandForwarder::fail_waiting(const Error& why) {
 }
 
 void CommandForwarder::fail(Waiter waiter, Error why) {
+  around_.turn.name_published(why);
   around_.turn.at_turn_end([waiter = std::move(waiter), why = std::move(why)]() mutable {
     complete_waiter(waiter, proa::fail(std::move(why)));
   });

@@ -279,7 +279,7 @@ void Driver::carry_out(core::Effects& effects) {
   if (!user_restore_.busy()) snapshot_taker_.start_next();
   apply_next();
   for (core::Completion& completion : effects.complete) {
-    name_published(completion);
+    if (completion.error) name_published(*completion.error);
     complete(completion);
   }
   proposer_.end_turn();
@@ -357,6 +357,7 @@ void Driver::fail_if_disk_hangs(Instant now) {
 /// For callers that wait until this server has applied more than now.
 void Driver::fail_unapplied(Error why) {
   const LogIndex applied = applier_.applied();
+  name_published(why);
   why.outcome = Outcome::unknown;
   callers_.fail_entries_from(next(applied), why);
   if (forwarders_) {
@@ -385,12 +386,9 @@ void Driver::set_leader_published(ServerId leader, std::string text) {
   leader_published_ = {std::move(leader), std::move(text)};
 }
 
-void Driver::name_published(core::Completion& completion) const {
+void Driver::name_published(Error& error) const {
   const auto& [leader, text] = leader_published_;
-  const bool names_leader = completion.error && completion.error->leader;
-  if (names_leader && completion.error->leader->id == leader) {
-    completion.error->leader_published = text;
-  }
+  if (error.leader && error.leader->id == leader) error.leader_published = text;
 }
 
 void Driver::complete(const core::Completion& completion) {

@@ -134,7 +134,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void fail_unapplied(Error why);
   void send(core::Send message);
   PeerLink* link_to(const core::PeerId& id);
-  void name_published(core::Completion& completion) const;
+  void name_published(Error& error) const override;
   void complete(const core::Completion& completion);
   SnapshotPoint snapshot_point() const;
   std::unique_ptr<Forwarders> new_forwarders();

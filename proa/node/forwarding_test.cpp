@@ -342,6 +342,7 @@ TEST_P(Forwarding, NamesALeaderThatTakesNoRequests) {
   found_forwarding({.adjust = [](testing::SimClusterOptions& options) {
     options.adjust_config = [](std::size_t server, Config& config) {
       config.forward_to_leader = server == 2;
+      config.published = std::to_string(server);
     };
   }});
   std::size_t leader = wait_for_leader();
@@ -349,9 +350,12 @@ TEST_P(Forwarding, NamesALeaderThatTakesNoRequests) {
     ASSERT_TRUE(await(raft(2).leadership_transfer()));
     leader = wait_for_leader();
   }
+  run_for(1s);
   const Result<Applied> refused = apply(2, 1);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Errc::unsupported_by_leader);
+  EXPECT_EQ(refused.error().leader_published, std::to_string(leader));
+  EXPECT_EQ(await(raft(2).read_index()).error().leader_published, std::to_string(leader));
   EXPECT_EQ(refused.error().outcome, Outcome::not_executed);
   ASSERT_TRUE(refused.error().leader);
   EXPECT_EQ(refused.error().leader->address, server(leader).address);

@@ -35,6 +35,8 @@ void LeaderText::stop() {
 void LeaderText::follow(const std::optional<Server>& leader) {
   parts_.runtime->cancel_timer(retry_);
   peer_.reset();
+  // The same server may have restarted with another text.
+  if (const auto driver = parts_.driver.lock()) driver->set_leader_published({}, {});
   if (!leader) return;
   leader_ = *leader;
   if (leader_.id == parts_.self) return set(parts_.own);
