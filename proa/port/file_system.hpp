@@ -64,6 +64,7 @@ class FileSystem {
       const std::string& path) = 0;  ///< mode 0700, with parents
   virtual Result<std::vector<DirectoryEntry>> list(
       const std::string& path) = 0;  ///< sorted by name
+  /// Replaces a file `to` atomically. Open files stay usable.
   virtual Result<void> rename(const std::string& from, const std::string& to) = 0;
   virtual Result<void> remove(const std::string& path) = 0;  ///< a file or an empty directory
   virtual Result<void> sync_directory(const std::string& path) = 0;

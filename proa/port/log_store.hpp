@@ -15,9 +15,10 @@ inline constexpr std::size_t kInlineWriteMax = std::size_t{1} << 20;
 
 /// The log on this server's disk. Its indexes have no gaps. Entries are added at the end and
 /// removed at either end. Blocking. Threads: open before all others; write and truncate_prefix on
-/// the log lane, prepare on the snapshot lane, read on any lane. Errors: io_error, corrupt. After
-/// an error of write, truncate_prefix or prepare the store refuses every later write: the disk's
-/// contents are unknown.
+/// the log lane, prepare on the snapshot lane, read on any lane. The loop calls the functions for
+/// "any thread": they must not wait for another call. Errors: io_error, corrupt. After an error of
+/// write, truncate_prefix or prepare the store refuses every later write: the disk's contents are
+/// unknown.
 class LogStore {
  public:
   virtual ~LogStore() = default;

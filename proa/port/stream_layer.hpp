@@ -15,7 +15,7 @@ namespace proa {
 /// A connection, such as a TCP stream. No call blocks. Threads: the loop. Errors: peer_unreachable;
 /// after a failed read every later read fails, and after a failed write every later write. The
 /// other direction may go on: the peer may have closed only its sending half, and bytes that have
-/// arrived can be read after a failed write.
+/// arrived can be read after a failed write. A callback may destroy its stream.
 class Stream {
  public:
   virtual ~Stream() = default;  ///< closes; no callback runs afterwards
@@ -34,7 +34,7 @@ class Stream {
   virtual std::string remote() const = 0;  ///< the other end, for log lines
 };
 
-/// A connection attempt. Threads: the loop.
+/// A connection attempt. Its callback may destroy it. Threads: the loop.
 class Dialing {
  public:
   virtual ~Dialing() = default;  ///< cancels the attempt; its callback no longer runs
@@ -48,7 +48,7 @@ class StreamLayer {
   /// Runs `accepted` for each incoming connection.
   virtual Result<void> listen(Fn<void(std::unique_ptr<Stream>)> accepted) = 0;
   virtual void stop_listening() = 0;
-  virtual ServerAddress local_address() const = 0;
+  virtual ServerAddress local_address() const = 0;  ///< the same before and after listen
   /// Connects to `address` and runs `done` once, after this call, unless the Dialing is destroyed
   /// first. Errors: peer_unreachable, also after `limit`.
   virtual std::unique_ptr<Dialing> dial(const ServerAddress& address, Duration limit,

@@ -53,7 +53,7 @@ class Peer {
 };
 
 /// Carries messages between the servers, and provides the runtime of the node. Threads: the loop,
-/// except runtime and local_address.
+/// except runtime, local_address and the destructor.
 class Transport {
  public:
   virtual ~Transport() = default;
@@ -61,7 +61,7 @@ class Transport {
   virtual Result<void> start(TransportEvents& events) = 0;
   /// Calls no TransportEvents afterwards. Requests received before may still be answered.
   virtual void stop() = 0;
-  virtual ServerAddress local_address() const = 0;
+  virtual ServerAddress local_address() const = 0;  ///< the same before and after start
   /// Sends all requests and replies that were given so far. Until then the transport may collect
   /// them, to use fewer system calls. Called once a turn, before the node writes to disk.
   virtual void flush() {}
