@@ -153,7 +153,7 @@ def measure_restores(arguments):
         steps = restores.measure(arguments.binaries / "proa", folder,
                                  keys=20_000 if arguments.quick else 200_000,
                                  snapshots=2 if arguments.quick else 6,
-                                 idle_seconds=0.2 if arguments.quick else 2)
+                                 idle_seconds=1 if arguments.quick else 2)
     return [restores.restores_table(steps)], restores.restores_bars(steps)
 
 

@@ -10,7 +10,6 @@
 #include <fstream>
 #include <future>
 #include <map>
-#include <thread>
 
 #include "bench/cluster/load.hpp"
 #include "bench/cluster/process.hpp"
@@ -135,20 +134,6 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
       {"leader_peak_kib", meter.after[0].peak_kib},
       {"leader_syncs_per_commit", static_cast<double>(batches_after - batches_before) / commits},
       {"stages_us", json::value_from(stages.take_medians())}};
-}
-
-/// Then gives the server the default timeouts. Shorter ones have made it campaign sooner.
-Result<void> wait_until_leading(Raft& raft) {
-  ReloadableConfig config = raft.reloadable_config();
-  config.heartbeat_timeout = Config{}.heartbeat_timeout;
-  config.election_timeout = Config{}.election_timeout;
-  for (int tries = 0; tries < 3000; ++tries) {
-    const Status status = raft.status();
-    if (status.role == Role::leader && status.commit_index >= LogIndex{2})
-      return raft.reload(config);
-    std::this_thread::sleep_for(10ms);
-  }
-  return fail(Errc::deadline, "no leadership within 30 s");
 }
 
 /// Writes until the log has `arguments.entries` and, if it is compacted, needs no new segment any

@@ -51,4 +51,13 @@ Result<RunningServer> start_server(const ServerOptions& options) {
   return RunningServer{.runtime = runtime, .log = std::move(log), .raft = std::move(raft)};
 }
 
+Result<void> wait_until_leading(Raft& raft) {
+  PROA_TRY(raft.wait_leader().within(30s).get());
+  PROA_TRY(raft.barrier().get());
+  ReloadableConfig config = raft.reloadable_config();
+  config.heartbeat_timeout = Config{}.heartbeat_timeout;
+  config.election_timeout = Config{}.election_timeout;
+  return raft.reload(config);
+}
+
 }  // namespace proa::bench

@@ -26,5 +26,8 @@ struct RunningServer {
 
 /// A durable server on TCP whose state machine only counts.
 Result<RunningServer> start_server(const ServerOptions& options);
+/// For the server that `leads`. It has campaigned after short timeouts, and now gets the default
+/// ones.
+Result<void> wait_until_leading(Raft& raft);
 
 }  // namespace proa::bench

@@ -100,8 +100,7 @@ Result<json::object> measure(const Arguments& arguments, std::size_t clients) {
       servers.push_back(std::move(server));
     }
     RunningServer& leader = servers.back();
-    PROA_TRY(leader.raft->wait_leader().get());
-    PROA_TRY(leader.raft->barrier().get());
+    PROA_TRY(wait_until_leading(*leader.raft));
     const CallCounts calls_before = calls_so_far();
     const std::uint64_t batches_before = leader.log->counters().batches;
     const std::size_t errors = FixedLoad(leader, arguments.command_bytes, commands).run(clients);

@@ -121,7 +121,8 @@ void Leader::take_acknowledgements() {
 Nanoseconds Leader::run_round(std::size_t commands) {
   const Nanoseconds begun = now();
   ++round_;
-  message_.resize(sizeof(Header) + (load_.encodes ? 0 : commands * load_.command_bytes));
+  message_.resize(sizeof(Header) + (load_.encodes ? 0 : commands * load_.command_bytes),
+                  std::byte{'x'});
   const EntryView entries = load_.encodes ? encoder_.append_to(message_, commands) : EntryView{};
   const iovec body{message_.data() + sizeof(Header), message_.size() - sizeof(Header)};
   send_to_all({.kind = Header::Kind::round}, body.iov_len);
