@@ -35,8 +35,8 @@ Error lost_response_error(LogIndex index) {
   return {.code = Errc::leadership_lost,
           .outcome = Outcome::unknown,
           .detail = "the command is entry " + to_string(index) +
-                    ", but this server has passed it by a snapshot or under another leader; it was "
-                    "probably executed"};
+                    ", but this server has passed it by a snapshot or under another leader; it may "
+                    "have been executed"};
 }
 
 }  // namespace

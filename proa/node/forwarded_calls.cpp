@@ -46,13 +46,17 @@ void LeaderCalls::apply(const driver::ForwardedCommand& command, Fn<void(Result<
   SharedBytes body = writer.take();
   const std::size_t bytes = body.size();
   applies_->bytes += bytes;
-  peer_.call(
-      kCallApply, std::move(body), kApplyLimit + multiplied(kCallTimePerByte, applies_->bytes),
-      [applies = applies_, bytes,
-       done = std::move(done)](const Result<SharedBytes>& answer) mutable {
-        applies->bytes -= bytes;
-        done(answer ? applies->responses->decode(*answer) : Result<Applied>{fail(answer.error())});
-      });
+  peer_.call(kCallApply, std::move(body),
+             kApplyLimit + multiplied(kCallTimePerByte, applies_->bytes),
+             [applies = applies_, bytes,
+              done = std::move(done)](const Result<SharedBytes>& answer) mutable {
+               applies->bytes -= bytes;
+               if (!answer) return done(fail(answer.error()));
+               Result<Applied> applied = applies->responses->decode(*answer);
+               if (!applied)
+                 applied.error().outcome = Outcome::unknown;  // it is no refusal of the leader
+               done(std::move(applied));
+             });
 }
 
 void LeaderCalls::propose(const driver::ForwardedCommand& command, Duration limit,

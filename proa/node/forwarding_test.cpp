@@ -40,8 +40,10 @@ struct CountCodec final : ResponseCodec {
   Result<Applied> decode(const SharedBytes& bytes) override {
     const std::optional<std::int64_t> count = as_int64(bytes);
     if (!count) return fail(Errc::protocol_error, "no number");
+    if (std::exchange(refuses_next, false)) return refused(Errc::not_leader, "a careless codec");
     return Applied{.response = static_cast<std::size_t>(*count)};
   }
+  bool refuses_next = false;
   static constexpr std::int64_t kUnknown = -7;
 };
 
@@ -135,9 +137,10 @@ TEST_P(Forwarding, TakesNoLongerThanTheMessages) {
 
 // An idle follower learns of a commit after commit_timeout only.
 TEST_P(Forwarding, WithACodecTheResponseOfTheLeaderIsEnough) {
-  found_forwarding({.adjust = [](testing::SimClusterOptions& options) {
+  const auto codec = std::make_shared<CountCodec>();
+  found_forwarding({.adjust = [&](testing::SimClusterOptions& options) {
     options.config.commit_timeout = 5s;
-    options.config.responses = std::make_shared<CountCodec>();
+    options.config.responses = codec;
   }});
   const std::size_t leader = wait_for_leader();
   const std::size_t at = follower(leader);
@@ -154,6 +157,10 @@ TEST_P(Forwarding, WithACodecTheResponseOfTheLeaderIsEnough) {
   EXPECT_EQ(refused.error().code, Errc::unsupported_by_leader);
   EXPECT_EQ(refused.error().outcome, Outcome::not_executed);
   EXPECT_EQ(numbers(leader).size(), 2U);
+
+  codec->refuses_next = true;
+  EXPECT_EQ(apply(at, 3).error().outcome, Outcome::unknown);
+  EXPECT_EQ(numbers(leader).size(), 3U) << "it was not sent again";
 }
 
 TEST_P(Forwarding, CommandsWaitWhileLeadershipIsTransferred) {

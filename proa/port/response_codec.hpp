@@ -15,7 +15,7 @@ class ResponseCodec {
   /// as Errc::unsupported_by_leader, for example because only a newer release can apply it.
   virtual Result<void> check(const SharedBytes& /*command*/) { return {}; }
   virtual SharedBytes encode(const Applied& applied) = 0;
-  /// Gets what encode() returned on the leader.
+  /// Gets what encode() returned on the leader. After an error the caller gets Outcome::unknown.
   virtual Result<Applied> decode(const SharedBytes& bytes) = 0;
 };
 
