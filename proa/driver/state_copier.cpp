@@ -32,6 +32,10 @@ Result<bool> StateCopier::copy_chunk() {
   std::vector<std::byte> chunk(kChunkBytes);
   PROA_TRY(const std::size_t count, parts_.source->read(chunk));
   bytes_ += count;
+  if (bytes_ > parts_.size) {
+    return fail(Errc::corrupt, "the state has more than the " + std::to_string(parts_.size) +
+                                   " bytes that its description says");
+  }
   if (count > 0) {
     PROA_TRY(sink_->write(ByteView{chunk}.first(count)));
     return true;

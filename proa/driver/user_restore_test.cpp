@@ -42,9 +42,9 @@ struct UserRestoreOfALeader : PartsOfADriver {
     config.local_id = {"a"};
     return core::options_of(config, {"a"}, 1);
   }
-  void start(std::size_t bytes) {
+  void start(std::size_t bytes, std::size_t extra_bytes = 0) {
     restore.start({.meta = {.last = {{1}, {50}}, .size = bytes},
-                   .source = std::make_unique<Zeros>(bytes),
+                   .source = std::make_unique<Zeros>(bytes + extra_bytes),
                    .promise = caller<LogIndex>("restore")});
     id = turn.take<core::RestoreRequested>().id;
   }
@@ -148,6 +148,15 @@ TEST_F(UserRestoreOfALeader, TellsTheCoreWhenTheStateCannotBeStored) {
 }
 
 // A later start may find the snapshot, but the log would not fit it.
+// An endless source would fill the disk, and the leader refuses commands meanwhile.
+TEST_F(UserRestoreOfALeader, StopsReadingASourceThatExceedsItsSize) {
+  start(10, std::size_t{4} << 20);
+  restore.copy(order());
+  settle();
+  EXPECT_EQ(turn.take<core::RestoreEnded>().error->detail,
+            "the state has more than the 10 bytes that its description says");
+}
+
 TEST_F(UserRestoreOfALeader, StopsTheServerWhenTheSnapshotMayBeOnDisk) {
   snapshots->close_fails = Error{.code = Errc::io_error, .outcome = Outcome::unknown};
   start(10);
