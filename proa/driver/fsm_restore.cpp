@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <cstring>
+#include <optional>
 #include <vector>
+
+#include "proa/driver/fsm_snapshot.hpp"
 
 namespace proa::driver {
 namespace {
@@ -50,7 +53,7 @@ Result<StateBefore> state_of(Fsm& fsm) {
   PROA_TRY(std::unique_ptr<Fsm::Snapshot> view, fsm.snapshot());
   if (view->is_copy()) return StateBefore{.view = std::move(view)};
   KeptState kept{kKeptBytesMax};
-  PROA_TRY(view->write_to(kept));
+  PROA_TRY(write_snapshot(*view, kept));
   if (kept.is_whole()) return StateBefore{.kept = std::move(kept)};
   view.reset();
   PROA_TRY(view, fsm.snapshot());
@@ -58,10 +61,11 @@ Result<StateBefore> state_of(Fsm& fsm) {
 }
 
 Result<void> put_back(Fsm& fsm, StateBefore& before, LogIndex applied) {
-  if (before.view != nullptr) PROA_TRY(before.view->write_to(before.kept));
+  if (before.view != nullptr) PROA_TRY(write_snapshot(*before.view, before.kept));
   return fsm.restore(before.kept, applied);
 }
 
+/// Reports the progress, and keeps the first error.
 class CountedSource final : public ByteSource {
  public:
   CountedSource(const OpenSnapshot& snapshot, OnProgress on_progress)
@@ -71,10 +75,12 @@ class CountedSource final : public ByteSource {
     count(0);
   }
   Result<std::size_t> read(std::span<std::byte> buffer) override {
-    PROA_TRY(const std::size_t bytes, inner_.read(buffer));
-    count(bytes);
+    Result<std::size_t> bytes = inner_.read(buffer);
+    if (bytes) count(*bytes);
+    if (!bytes && !error_) error_ = bytes.error();
     return bytes;
   }
+  const std::optional<Error>& error() const { return error_; }
 
  private:
   void count(std::size_t bytes) {
@@ -85,13 +91,16 @@ class CountedSource final : public ByteSource {
   ByteSource& inner_;
   OnProgress on_progress_;
   LongWork work_;
+  std::optional<Error> error_;
 };
 
 }  // namespace
 
 Result<void> restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progress) {
   CountedSource source{snapshot, std::move(on_progress)};
-  return fsm.restore(source, snapshot.meta.last.index);
+  Result<void> restored = fsm.restore(source, snapshot.meta.last.index);
+  if (source.error()) return fail(*source.error());
+  return restored;
 }
 
 Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std::string& id,

@@ -11,7 +11,8 @@ namespace proa::driver {
 
 using OnProgress = Fn<void(const LongWork&)>;
 
-/// Calls Fsm::restore, and `on_progress` before it and after each read.
+/// Calls Fsm::restore, and `on_progress` before it and after each read. Returns the error of a
+/// read, whatever the state machine makes of it: it may take that for the end of the state.
 Result<void> restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progress);
 
 /// Restores the state machine from the stored snapshot `id`. If that fails, the state machine gets

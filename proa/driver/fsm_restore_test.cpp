@@ -16,6 +16,7 @@ struct RefusingFsm final : Fsm {
     Result<void> write_to(SnapshotSink& sink) override {
       if (!fsm.writes_halves) return sink.write(view_of(fsm.text));
       PROA_TRY(sink.write(view_of(copy).first(copy.size() / 2)));
+      if (fsm.cancels) return sink.cancel();
       return sink.write(view_of(copy).subspan(copy.size() / 2));
     }
     const RefusingFsm& fsm;
@@ -37,6 +38,7 @@ struct RefusingFsm final : Fsm {
   LogIndex durable_index() const override { return durable; }
   LogIndex durable = {};
   bool writes_halves = false;
+  bool cancels = false;  ///< after the first half
   std::string text;
 };
 
@@ -69,6 +71,30 @@ TEST_F(ARefusedSnapshot, LeavesTheIndexOfAStateMachineThatIsAheadOfItsServer) {
   fsm.durable = {5};
   ASSERT_FALSE(restore_or_keep(fsm, snapshots, id, LogIndex{3}));
   EXPECT_EQ(fsm.durable, LogIndex{5});
+}
+
+TEST_F(ARefusedSnapshot, LeavesAnUnknownStateIfTheViewOfTheOldOneIsCancelled) {
+  RefusingFsm fsm;
+  fsm.writes_halves = fsm.cancels = true;
+  fsm.text = "abcd";
+  EXPECT_EQ(restore_or_keep(fsm, snapshots, id, LogIndex{3}).error().outcome, Outcome::unknown);
+}
+
+TEST(Restore, FailsAfterAnErrorThatTheStateMachineTakesForTheEnd) {
+  struct BrokenSource final : ByteSource {
+    Result<std::size_t> read(std::span<std::byte>) override { return fail(Errc::io_error, "EIO"); }
+  };
+  struct CarelessFsm final : Fsm {
+    void apply(std::span<const Committed>, Responses&) override {}
+    Result<std::unique_ptr<Snapshot>> snapshot() override { return std::unique_ptr<Snapshot>{}; }
+    Result<void> restore(ByteSource& source) override {
+      (void)read_all(source, 10);
+      return {};
+    }
+  } fsm;
+  const Result<void> restored = restore(fsm, {.state = std::make_unique<BrokenSource>()}, {});
+  ASSERT_FALSE(restored);
+  EXPECT_EQ(restored.error().code, Errc::io_error);
 }
 
 }  // namespace

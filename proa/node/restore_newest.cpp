@@ -41,6 +41,7 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
   PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
   if (stored.empty()) return std::optional<SnapshotMeta>{};
   std::string failures;
+  Errc code = Errc::corrupt;
   bool was_touched = false;  // a restore that has failed may have left half a state
   for (const SnapshotMeta& meta : stored) {
     Result<OpenSnapshot> snapshot = snapshots.open(meta.id);
@@ -57,9 +58,10 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
     // The snapshot may be intact and readable later. The log may begin behind its end, so an older
     // snapshot would not do.
     if (restored.error().code == Errc::io_error) return fail(std::move(restored).error());
+    if (restored.error().code == Errc::unsupported_protocol) code = Errc::unsupported_protocol;
     failures += "\n  " + meta.id + ": " + to_string(restored.error());
   }
-  return fail(Errc::corrupt, "failed to load any existing snapshots:" + failures);
+  return fail(code, "failed to load any existing snapshots:" + failures);
 }
 
 Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, const Config& config,

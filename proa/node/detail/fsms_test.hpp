@@ -39,6 +39,7 @@ struct TextFsm final : Fsm {
     PROA_TRY(const std::size_t count, source.read(bytes));
     text = text_of(ByteView{bytes}.first(count));
     if (text == "corrupt") return fail(Errc::corrupt, "corrupt");
+    if (text == "newer") return fail(Errc::unsupported_protocol, "a newer format");
     return {};
   }
   std::string text;

@@ -12,8 +12,8 @@
 namespace proa {
 
 /// Restores the state machine from the newest readable snapshot, unless the state machine has more
-/// on its own disk. Returns nothing if there is no snapshot. Errors: corrupt, if none of them can
-/// be read.
+/// on its own disk. Returns nothing if there is no snapshot. Errors if none of them can be read:
+/// unsupported_protocol if one has a newer format, else corrupt.
 Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots,
                                                    Logger& logger);
 
