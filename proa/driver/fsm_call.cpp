@@ -25,8 +25,8 @@ class Call final : public Responses {
     return fail(Errc::corrupt, "a new command has index " + to_string(entry.index) +
                                    ", but the state machine has stored the entries up to " +
                                    to_string(done_) +
-                                   ": its storage is of another or a longer log. Empty that "
-                                   "storage, or call recover_cluster with it");
+                                   ": its storage is of another or a longer log. To keep its data, "
+                                   "call recover_cluster with it. Otherwise move it aside");
   }
 
   void add(const Entry& entry) {

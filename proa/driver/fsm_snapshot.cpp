@@ -6,7 +6,7 @@
 namespace proa::driver {
 namespace {
 
-/// What write_to gets. It passes on only the writes, and keeps the first error.
+/// What write_to gets. It keeps the first error.
 class WatchedSink final : public SnapshotSink {
  public:
   WatchedSink(SnapshotSink& inner, Fn<void()> after_first_write)
@@ -18,12 +18,18 @@ class WatchedSink final : public SnapshotSink {
     if (Fn<void()> call = std::exchange(after_first_write_, {})) call();
     return result_;
   }
-  Result<void> close() override { return result_; }
+  Result<void> close() override {
+    is_closed_ = true;
+    if (result_) result_ = inner_.close();
+    return result_;
+  }
   Result<void> cancel() override {
-    if (result_) result_ = fail(Errc::io_error, "the state machine cancelled snapshot " + id());
+    if (result_ && !is_closed_)
+      result_ = fail(Errc::io_error, "the state machine cancelled snapshot " + id());
     return {};
   }
   const std::string& id() const override { return inner_.id(); }
+  const Result<void>& result() const { return result_; }
   std::uint64_t bytes() const { return bytes_; }
 
  private:
@@ -31,6 +37,7 @@ class WatchedSink final : public SnapshotSink {
   Fn<void()> after_first_write_;
   Result<void> result_;
   std::uint64_t bytes_ = 0;
+  bool is_closed_ = false;
 };
 
 }  // namespace
@@ -39,12 +46,11 @@ Result<std::uint64_t> write_snapshot(Fsm::Snapshot& state, SnapshotSink& sink,
                                      Fn<void()> after_first_write) {
   WatchedSink watched{sink, std::move(after_first_write)};
   Result<void> written = state.write_to(watched);
-  if (written) written = watched.close();
+  if (written) written = watched.result();
   if (!written) {
     (void)sink.cancel();  // the first error says more
     return fail(std::move(written).error());
   }
-  PROA_TRY(sink.close());
   return watched.bytes();
 }
 

@@ -9,9 +9,9 @@
 
 namespace proa::driver {
 
-/// Writes the state to the sink and closes that. Returns the bytes of the state. After a failed
-/// write or a cancel the snapshot fails, whatever write_to returns: the log would otherwise be
-/// compacted without it. Blocking.
+/// Writes the state to the sink and returns its bytes. The caller then closes the sink. After a
+/// cancel or an error of the sink this fails, whatever write_to returns: the log would otherwise be
+/// compacted without a snapshot. Blocking.
 Result<std::uint64_t> write_snapshot(Fsm::Snapshot& state, SnapshotSink& sink,
                                      Fn<void()> after_first_write = {});
 

@@ -24,32 +24,33 @@ struct NotingSink final : SnapshotSink {
   std::string calls;
 };
 
-/// Writes `ab` and `c`, then calls `end`. It ignores every error.
+/// Writes `ab` and `c`, then closes if asked, and cancels. It ignores every error.
 struct CarelessState final : Fsm::Snapshot {
-  explicit CarelessState(Result<void> (SnapshotSink::*last)()) : end(last) {}
   Result<void> write_to(SnapshotSink& sink) override {
     (void)sink.write(view_of("ab"));
     (void)sink.write(view_of("c"));
-    (void)(sink.*end)();
+    if (closes) (void)sink.close();
+    (void)sink.cancel();
     return {};
   }
-  Result<void> (SnapshotSink::*end)();
+  bool closes = true;
 };
 
 // A state machine of hashicorp/raft closes the sink itself.
-TEST(WriteSnapshot, ClosesOnceAndCountsTheBytes) {
+TEST(WriteSnapshot, PassesOnACloseAndIgnoresACancelAfterIt) {
   NotingSink sink;
-  CarelessState state{&SnapshotSink::close};
+  CarelessState state;
   const auto bytes = write_snapshot(state, sink, [&] { sink.calls += "first "; });
   EXPECT_EQ(bytes.value(), 3U);
   EXPECT_EQ(sink.calls, "ab first c close ");
 }
 
 TEST(WriteSnapshot, FailsAfterAnErrorThatTheStateMachineIgnores) {
-  for (const auto& [fails, calls] : {std::pair{"ab", "ab cancel "}, {"close", "ab c close "}}) {
+  for (const auto& [fails, calls] :
+       {std::pair{"ab", "ab cancel "}, {"close", "ab c close cancel "}}) {
     NotingSink sink;
     sink.fails = fails;
-    CarelessState state{&SnapshotSink::close};
+    CarelessState state;
     EXPECT_EQ(write_snapshot(state, sink).error().detail, "no space");
     EXPECT_EQ(sink.calls, calls);
   }
@@ -57,7 +58,8 @@ TEST(WriteSnapshot, FailsAfterAnErrorThatTheStateMachineIgnores) {
 
 TEST(WriteSnapshot, FailsIfTheStateMachineCancels) {
   NotingSink sink;
-  CarelessState state{&SnapshotSink::cancel};
+  CarelessState state;
+  state.closes = false;
   EXPECT_EQ(write_snapshot(state, sink).error().detail,
             "the state machine cancelled snapshot 1-2-3");
   EXPECT_EQ(sink.calls, "ab c cancel ");

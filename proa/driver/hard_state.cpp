@@ -113,24 +113,30 @@ ClusterId cluster_of(const Configuration& configuration) {
   return {std::max<std::uint64_t>(crc64(wire::encode_configuration(sorted)), 1)};
 }
 
-Result<void> renew_cluster(StableStore& store, const Configuration& configuration,
+Result<void> renew_cluster(StableStore& store, const Configuration& configuration, LogIndex last,
                            ClusterId in_data) {
   PROA_TRY(std::uint64_t before, load_number(store, kClusterBeforeKey));
-  if (before == 0) {
+  PROA_TRY(const std::uint64_t recovered_at, load_number(store, kRecoveredAtKey));
+  const bool has_gone_on = recovered_at != 0 && recovered_at != last.value;
+  if (before == 0 || has_gone_on) {
     PROA_TRY(before, load_number(store, kClusterKey));
   }
   if (before == 0) before = in_data.value;
   if (before == 0) return {};
   const std::uint64_t renewed = crc64(big_endian(before), cluster_of(configuration).value);
   return store.set(std::array{number(kClusterKey, std::max<std::uint64_t>(renewed, 1)),
-                              number(kClusterBeforeKey, before)});
+                              number(kClusterBeforeKey, before),
+                              number(kRecoveredAtKey, last.value)});
 }
 
 Result<void> settle_cluster(StableStore& store, HardState& state, bool has_data) {
   PROA_TRY(const std::uint64_t before, load_number(store, kClusterBeforeKey));
+  PROA_TRY(const std::uint64_t recovered_at, load_number(store, kRecoveredAtKey));
+  // Older releases store no index, so a start must end their recovery.
+  const bool ends_recovery = before != 0 && recovered_at == 0;
   const bool is_left_over = !has_data && state.cluster != ClusterId{};
   if (is_left_over) state.cluster = {};
-  if (before == 0 && !is_left_over) return {};
+  if (!ends_recovery && !is_left_over) return {};
   return store.set(
       std::array{number(kClusterKey, state.cluster.value), number(kClusterBeforeKey, 0)});
 }

@@ -18,6 +18,7 @@ inline constexpr const char* kCatchUpKey = "ProaCatchUpTo";
 inline constexpr const char* kServerIdKey = "ProaServerId";
 inline constexpr const char* kClusterKey = "ProaCluster";
 inline constexpr const char* kClusterBeforeKey = "ProaClusterBefore";
+inline constexpr const char* kRecoveredAtKey = "ProaRecoveredAt";
 inline constexpr const char* kLogBegunKey = "ProaLogBegun";
 
 /// Saves the whole state in one atomic step.
@@ -33,10 +34,10 @@ Result<void> save_server_id(StableStore& store, const ServerId& id);
 /// matter, so servers that are bootstrapped one by one agree.
 ClusterId cluster_of(const Configuration& configuration);
 /// Gives recovered data a new identity, so that servers which were left out cannot come back. It
-/// depends on the old one and on `configuration` only, however often it is called before the server
-/// starts, so all recovered servers agree. `in_data` is the old one in snapshot or log, used if the
-/// stable store has none. Data without an identity stays without.
-Result<void> renew_cluster(StableStore& store, const Configuration& configuration,
+/// depends on the old one and on `configuration` only, however often it is called for data that
+/// ends at `last`, so all recovered servers agree. `in_data` is the old one in snapshot or log,
+/// used if the stable store has none. Data without an identity stays without.
+Result<void> renew_cluster(StableStore& store, const Configuration& configuration, LogIndex last,
                            ClusterId in_data = {});
 /// For a start with data, or without. Without data a server belongs to no cluster.
 Result<void> settle_cluster(StableStore& store, HardState& state, bool has_data);

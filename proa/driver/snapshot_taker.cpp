@@ -52,6 +52,7 @@ struct SnapshotTaker::Job {
     create_took = created - start;
     PROA_TRY(meta.size, write_snapshot(**view, *sink, std::move(after_first_write)));
     meta.id = sink->id();
+    PROA_TRY(sink->close());
     persist_took = runtime.now() - created;
     return {};
   }

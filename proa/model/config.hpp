@@ -51,7 +51,7 @@ struct Config : ReloadableConfig {
   std::size_t append_bytes_max = std::size_t{1} << 20;  ///< bytes per AppendEntries; one entry fits
 
   bool shutdown_on_remove = true;  ///< a leader stops once its removal or demotion is committed
-  bool no_snapshot_restore_on_start = false;  ///< unless the state machine may lack it
+  bool no_snapshot_restore_on_start = false;  ///< unless its state may be missing
   bool pre_vote_disabled = false;       ///< then new servers do not notice a member that ran alone
   bool restore_committed_logs = false;  ///< apply up to the commit index hint before create returns
   /// Votes even without any configuration, as hashicorp/raft does. A server that lost its disk can

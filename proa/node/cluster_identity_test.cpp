@@ -209,7 +209,8 @@ TEST_F(ClusterIdentity, IsTheSameForServersWithTheirListsInAnotherOrder) {
             driver::cluster_of(servers_at({{"n1", "a1"}, {"n2", "a3"}})));
 }
 
-// All remaining servers agree on it, however often a recovery is interrupted and repeated.
+// All remaining servers agree on it, however often a recovery is interrupted and repeated, also
+// after a start without a leader.
 TEST_F(ClusterIdentity, IsNewAfterARecovery) {
   const Configuration servers = servers_at({{"n1", "a1"}, {"n2", "a2"}, {"n3", "a3"}});
   const Configuration remaining = servers_at({{"n1", "a1"}, {"n2", "a2"}});
@@ -220,6 +221,8 @@ TEST_F(ClusterIdentity, IsNewAfterARecovery) {
       TextFsm fsm;
       const Result<void> done = recover_cluster(node.config, fsm, node.stores(), remaining);
       ASSERT_TRUE(done) << to_string(done.error());
+      start(node, node.config.local_id.value, "a" + std::to_string(repeated));
+      node.raft.reset();
     }
   }
   start(nodes[0], "n1", "a1");

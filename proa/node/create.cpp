@@ -27,9 +27,9 @@ Result<void> check_parts(const RaftParts& parts) {
   return {};
 }
 
-/// A server may stop after it has stored a leader's snapshot and before it has restored it. An
-/// index of 0 may be of a state machine that tells none. Then the log shows that, unless an
-/// operator has copied the snapshot into a new directory.
+/// A server may stop after it has stored a leader's snapshot and before it has restored it. 0 may
+/// mean that the state machine has no durable_index. Then the log shows whether the install ended.
+/// A server without a term had no leader: an operator has copied its snapshot.
 bool may_lack(const Fsm& fsm, LogPosition snapshot, const core::StoredState& stored) {
   const LogIndex durable = fsm.durable_index();
   if (durable != LogIndex{}) return durable < snapshot.index;

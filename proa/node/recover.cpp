@@ -21,19 +21,55 @@ LogPosition last_of(const LogSummary& log, const std::optional<SnapshotMeta>& sn
   return {.term = log.log.term_starts.back().term, .index = log.log.entries.last};
 }
 
-/// The identity that a crash may have kept out of the stable store.
-Result<ClusterId> cluster_in(const std::optional<SnapshotMeta>& snapshot, const LogStore& logs,
+/// Applies the log after the restored snapshot, and returns where the state ends.
+Result<LogPosition> apply_log(Fsm& fsm, Stores stores, const LogSummary& log,
+                              const std::optional<SnapshotMeta>& snapshot, const Config& config) {
+  // The state machine may have stored entries that a damaged log has lost. It would skip new
+  // commands that got their indexes.
+  const LogIndex covered =
+      std::max(snapshot ? snapshot->last.index : LogIndex{}, fsm.durable_index());
+  if (next(covered) < log.log.entries.first) {
+    return fail(Errc::corrupt,
+                "the log starts at index " + to_string(log.log.entries.first) +
+                    " but no usable snapshot ends after " + to_string(covered) +
+                    ": the entries between them are lost. Keep this data directory, and recover "
+                    "the cluster from another server or restore a backup");
+  }
+  LogPosition last = last_of(log, snapshot);
+  last.index = std::max(last.index, covered);
+  PROA_TRY(const std::vector<SnapshotMeta> stored, stores.snapshots.list());
+  if (!stored.empty() && last < stored.front().last) {
+    return fail(Errc::corrupt, "snapshot " + stored.front().id +
+                                   " cannot be restored, and the other data ends before it, at " +
+                                   to_string(last) +
+                                   ". Recover the cluster from another server. To accept the loss, "
+                                   "move that snapshot aside and try again");
+  }
+  PROA_TRY(replay(fsm, stores.logs, {.first = next(covered), .last = last.index}, config));
+  return last;
+}
+
+/// The identity that a crash may have kept out of the stable store. Only then is the log searched:
+/// entries that the snapshot covers may be damaged.
+Result<ClusterId> cluster_in(const std::optional<SnapshotMeta>& snapshot, Stores stores,
                              const LogSummary& log) {
   if (snapshot && snapshot->cluster != ClusterId{}) return snapshot->cluster;
-  PROA_TRY(const std::optional<ClusterAt> named, find_cluster(logs, log.log.entries));
+  PROA_TRY(const HardState hard_state, driver::load_hard_state(stores.stable));
+  if (hard_state.cluster != ClusterId{}) return ClusterId{};
+  PROA_TRY(const std::optional<ClusterAt> named, find_cluster(stores.logs, log.log.entries));
   return named ? named->cluster : ClusterId{};
 }
 
-Result<void> store(Fsm& fsm, SnapshotStore& snapshots, const SnapshotMeta& meta) {
+/// The identity changes before the snapshot counts, so that no start has the new members with the
+/// old identity. It changes after the state is written, which may fail for lack of space.
+Result<void> store(Fsm& fsm, Stores stores, const SnapshotMeta& meta) {
   PROA_TRY(const std::unique_ptr<Fsm::Snapshot> state, fsm.snapshot());
-  PROA_TRY(const std::unique_ptr<SnapshotSink> sink, snapshots.create(meta));
+  PROA_TRY(const std::unique_ptr<SnapshotSink> sink, stores.snapshots.create(meta));
   PROA_TRY(driver::write_snapshot(*state, *sink));
-  PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
+  PROA_TRY(driver::renew_cluster(stores.stable, meta.configuration.configuration, meta.last.index,
+                                 meta.cluster));
+  PROA_TRY(sink->close());
+  PROA_TRY(const std::vector<SnapshotMeta> stored, stores.snapshots.list());
   if (!stored.empty() && stored.front().last == meta.last &&
       stored.front().configuration != meta.configuration) {
     return fail(Errc::invalid_config,
@@ -42,6 +78,17 @@ Result<void> store(Fsm& fsm, SnapshotStore& snapshots, const SnapshotMeta& meta)
                     "of two with the same end, SnapshotStore::list must put the later one first");
   }
   return {};
+}
+
+/// No leader will send the entries that this server waits for. A copied snapshot has no stored
+/// term, and a start refuses a log without one.
+Result<void> settle_hard_state(StableStore& stable, Term last) {
+  PROA_TRY(HardState state, driver::load_hard_state(stable));
+  if (last <= state.term && state.catch_up_to == LogIndex{} && !state.repair_floor) return {};
+  if (state.term < last) state = {.term = last, .cluster = state.cluster};
+  state.catch_up_to = {};
+  state.repair_floor.reset();
+  return driver::save(stable, state);
 }
 
 }  // namespace
@@ -62,32 +109,14 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
   PROA_TRY(driver::check_log(stores.stable, log));
   PROA_TRY(const std::optional<SnapshotMeta> snapshot,
            restore_newest(guarded, stores.snapshots, *config.logger));
-  const LogIndex covered = snapshot ? snapshot->last.index : LogIndex{};
-  if (next(covered) < log.log.entries.first) {
-    return fail(Errc::corrupt,
-                "the log starts at index " + to_string(log.log.entries.first) +
-                    " but no usable snapshot ends after " + to_string(covered) +
-                    ": the entries between them are lost. Keep this data directory, and recover "
-                    "the cluster from another server or restore a backup");
-  }
-  LogPosition last = last_of(log, snapshot);
-  PROA_TRY(replay(guarded, stores.logs, {.first = next(covered), .last = last.index}, config));
-  // The state machine may have stored entries that a damaged log has lost. It would skip new
-  // commands that got their indexes.
-  last.index = std::max(last.index, guarded.durable_index());
-  PROA_TRY(const ClusterId cluster, cluster_in(snapshot, stores.logs, log));
+  PROA_TRY(const LogPosition last, apply_log(guarded, stores, log, snapshot, config));
+  PROA_TRY(const ClusterId cluster, cluster_in(snapshot, stores, log));
   // As in hashicorp/raft the configuration gets index 1. No entry that remains contradicts it.
-  PROA_TRY(store(guarded, stores.snapshots,
+  PROA_TRY(store(guarded, stores,
                  {.last = last,
                   .configuration = {.configuration = configuration, .index = {1}},
                   .cluster = cluster}));
-  PROA_TRY(driver::renew_cluster(stores.stable, configuration, cluster));
-  PROA_TRY(HardState hard_state, driver::load_hard_state(stores.stable));
-  if (hard_state.catch_up_to != LogIndex{} || hard_state.repair_floor) {
-    hard_state.catch_up_to = {};  // no leader will send the entries that this server waits for
-    hard_state.repair_floor.reset();
-    PROA_TRY(driver::save(stores.stable, hard_state));
-  }
+  PROA_TRY(settle_hard_state(stores.stable, last.term));
   return stores.logs.write({.restart_after = last});
 }
 

@@ -11,7 +11,7 @@ namespace proa {
 /// server uses when it starts again. `fsm` makes the snapshot and must not be used afterwards.
 /// Servers that are left out cannot come back: the recovered cluster has a new identity.
 /// After an interruption call it again. Blocking. Errors: invalid_config, also if there is no
-/// state; corrupt; io_error.
+/// state; corrupt; unsupported_protocol; io_error.
 Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
                              const Configuration& configuration);
 

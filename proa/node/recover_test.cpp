@@ -94,7 +94,7 @@ TEST_F(Recovery, RenewsAnIdentityThatOnlyTheSnapshotHas) {
 
   MemoryStableStore other;  // of a server that knows it
   ASSERT_TRUE(driver::save(other, HardState{.term = {7}, .cluster = {7}}));
-  ASSERT_TRUE(driver::renew_cluster(other, alone()));
+  ASSERT_TRUE(driver::renew_cluster(other, alone(), {3}));
   EXPECT_EQ(driver::load_hard_state(other)->cluster, renewed);
 }
 
@@ -181,6 +181,66 @@ TEST_F(Recovery, FailsIfTheLogBeginsBehindTheUsableSnapshots) {
     EXPECT_EQ(done.error().code, Errc::corrupt);
     EXPECT_EQ(logs.open()->log.entries.first, LogIndex{6});
   }
+}
+
+// An operator has chosen this server because its data seemed to reach furthest.
+TEST_F(Recovery, FailsIfTheLogEndsBeforeASnapshotThatCannotBeRestored) {
+  ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1, 1, 1})}));
+  store({{1}, {3}}, "old");
+  store({{2}, {9}}, "corrupt");
+  const Result<void> done = recover_cluster(config(), fsm, stores(), alone());
+  ASSERT_FALSE(done);
+  EXPECT_EQ(done.error().code, Errc::corrupt);
+
+  ASSERT_TRUE(snapshots.remove(snapshots.list()->front().id));
+  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  EXPECT_EQ(fsm.text, "oldc4");
+}
+
+TEST_F(Recovery, GivesACopiedSnapshotTheTermThatAStartNeeds) {
+  store({{4}, {3}}, "s");
+  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  EXPECT_EQ(driver::load_hard_state(stable)->term, Term{4});
+}
+
+TEST_F(Recovery, ReadsNoEntryThatTheSnapshotCovers) {
+  struct DamagedLog final : LogStore {
+    Result<LogSummary> open() override { return inner.open(); }
+    Result<EntryView> read(IndexRange, std::size_t) const override {
+      return fail(Errc::corrupt, "a wrong checksum");
+    }
+    Result<void> write(const LogBatch& batch) override { return inner.write(batch); }
+    Result<void> truncate_prefix(LogIndex last) override { return inner.truncate_prefix(last); }
+    MemoryLogStore inner;
+  } damaged;
+  ASSERT_TRUE(damaged.write({.entries = driver::entries_at(1, {1, 1, 1})}));
+  ASSERT_TRUE(driver::save(stable, HardState{.term = {1}, .cluster = {7}}));
+  store({{1}, {3}}, "s");
+  EXPECT_TRUE(recover_cluster(config(), fsm, {damaged, stable, snapshots}, alone()));
+}
+
+// A start would have the new members, and still accept the servers that were left out.
+TEST_F(Recovery, StoresNoSnapshotBeforeTheNewIdentity) {
+  struct ReadOnlyStable final : StableStore {
+    Result<void> open() override { return {}; }
+    Result<std::optional<SharedBytes>> get(std::string_view key) const override {
+      return inner.get(key);
+    }
+    Result<void> set(std::span<const KeyValue>) override { return fail(Errc::io_error, "EIO"); }
+    MemoryStableStore inner;
+  } failing;
+  ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1})}));
+  ASSERT_TRUE(driver::save(failing.inner, HardState{.term = {1}, .cluster = {7}}));
+  ASSERT_FALSE(recover_cluster(config(), fsm, {logs, failing, snapshots}, alone()));
+  EXPECT_TRUE(snapshots.list()->empty());
+}
+
+// `proa serve` advises to replace a server whose data is corrupt.
+TEST_F(Recovery, TellsANewerFormatFromDamage) {
+  store({{1}, {3}}, "corrupt");
+  store({{1}, {5}}, "newer");
+  EXPECT_EQ(restore_newest(fsm, snapshots, *Config{}.logger).error().code,
+            Errc::unsupported_protocol);
 }
 
 TEST_F(Recovery, FailsIfThereAreSnapshotsAndNoneCanBeRead) {
