@@ -117,28 +117,40 @@ Result<void> renew_cluster(StableStore& store, const Configuration& configuratio
                            ClusterId in_data) {
   PROA_TRY(std::uint64_t before, load_number(store, kClusterBeforeKey));
   PROA_TRY(const std::uint64_t recovered_at, load_number(store, kRecoveredAtKey));
-  const bool has_gone_on = recovered_at != 0 && recovered_at != last.value;
-  if (before == 0 || has_gone_on) {
-    PROA_TRY(before, load_number(store, kClusterKey));
+  if (before == 0) {
+    PROA_TRY(before,
+             load_number(store, recovered_at != 0 && recovered_at == last.value ? kRecoveredFromKey
+                                                                                : kClusterKey));
   }
   if (before == 0) before = in_data.value;
   if (before == 0) return {};
   const std::uint64_t renewed = crc64(big_endian(before), cluster_of(configuration).value);
   return store.set(std::array{number(kClusterKey, std::max<std::uint64_t>(renewed, 1)),
-                              number(kClusterBeforeKey, before),
+                              number(kClusterBeforeKey, before), number(kRecoveredFromKey, before),
                               number(kRecoveredAtKey, last.value)});
 }
 
 Result<void> settle_cluster(StableStore& store, HardState& state, bool has_data) {
   PROA_TRY(const std::uint64_t before, load_number(store, kClusterBeforeKey));
-  PROA_TRY(const std::uint64_t recovered_at, load_number(store, kRecoveredAtKey));
-  // Older releases store no index, so a start must end their recovery.
-  const bool ends_recovery = before != 0 && recovered_at == 0;
   const bool is_left_over = !has_data && state.cluster != ClusterId{};
   if (is_left_over) state.cluster = {};
-  if (!ends_recovery && !is_left_over) return {};
+  if (before == 0 && !is_left_over) return {};
   return store.set(
       std::array{number(kClusterKey, state.cluster.value), number(kClusterBeforeKey, 0)});
+}
+
+/// The mark holds for one term: an older release does not remove it when it runs the server.
+Result<void> mark_recovery(StableStore& store, bool is_under_way) {
+  PROA_TRY(const std::uint64_t term, load_number(store, kCurrentTermKey));
+  return store.set(std::array{number(kRecoveringKey, is_under_way ? term + 1 : 0)});
+}
+
+Result<void> check_no_recovery(const StableStore& store) {
+  PROA_TRY(const std::uint64_t term, load_number(store, kCurrentTermKey));
+  PROA_TRY(const std::uint64_t mark, load_number(store, kRecoveringKey));
+  if (mark == 0 || mark != term + 1) return {};
+  return fail(Errc::invalid_config,
+              "a recovery of this data has not finished; run it again, then start the server");
 }
 
 bool is_untouched(const LogSummary& log) {

@@ -19,6 +19,8 @@ inline constexpr const char* kServerIdKey = "ProaServerId";
 inline constexpr const char* kClusterKey = "ProaCluster";
 inline constexpr const char* kClusterBeforeKey = "ProaClusterBefore";
 inline constexpr const char* kRecoveredAtKey = "ProaRecoveredAt";
+inline constexpr const char* kRecoveredFromKey = "ProaRecoveredFrom";
+inline constexpr const char* kRecoveringKey = "ProaRecovering";
 inline constexpr const char* kLogBegunKey = "ProaLogBegun";
 
 /// Saves the whole state in one atomic step.
@@ -41,6 +43,11 @@ Result<void> renew_cluster(StableStore& store, const Configuration& configuratio
                            ClusterId in_data = {});
 /// For a start with data, or without. Without data a server belongs to no cluster.
 Result<void> settle_cluster(StableStore& store, HardState& state, bool has_data);
+/// A recovery changes identity, snapshots and log one after another. No server may start in
+/// between.
+Result<void> mark_recovery(StableStore& store, bool is_under_way);
+/// Errors: invalid_config, if a recovery is under way.
+Result<void> check_no_recovery(const StableStore& store);
 
 /// Nothing was ever written to the log. An emptied log still knows its next index.
 bool is_untouched(const LogSummary& log);

@@ -59,6 +59,7 @@ Result<std::optional<SnapshotMeta>> snapshot_of(const RaftParts& parts,
 Result<core::StoredState> recover(const RaftParts& parts) {
   PROA_TRY(parts.stable->open());
   PROA_TRY(driver::check_server_id(*parts.stable, parts.config.local_id));
+  PROA_TRY(driver::check_no_recovery(*parts.stable));
   core::StoredState restored;
   PROA_TRY(restored.hard_state, driver::load_hard_state(*parts.stable));
   PROA_TRY(restored.log, parts.logs->open());

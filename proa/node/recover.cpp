@@ -60,12 +60,24 @@ Result<ClusterId> cluster_in(const std::optional<SnapshotMeta>& snapshot, Stores
   return named ? named->cluster : ClusterId{};
 }
 
-/// The identity changes before the snapshot counts, so that no start has the new members with the
-/// old identity. It changes after the state is written, which may fail for lack of space.
+/// No leader will send the entries that this server waits for. A copied snapshot has no stored
+/// term, and a start refuses a log without one.
+Result<void> settle_hard_state(StableStore& stable, Term last) {
+  PROA_TRY(HardState state, driver::load_hard_state(stable));
+  if (last <= state.term && state.catch_up_to == LogIndex{} && !state.repair_floor) return {};
+  if (state.term < last) state = {.term = last, .cluster = state.cluster};
+  state.catch_up_to = {};
+  state.repair_floor.reset();
+  return driver::save(stable, state);
+}
+
+/// Writes the state first: if the disk has no space for it, the server can start as it was.
 Result<void> store(Fsm& fsm, Stores stores, const SnapshotMeta& meta) {
   PROA_TRY(const std::unique_ptr<Fsm::Snapshot> state, fsm.snapshot());
   PROA_TRY(const std::unique_ptr<SnapshotSink> sink, stores.snapshots.create(meta));
   PROA_TRY(driver::write_snapshot(*state, *sink));
+  PROA_TRY(settle_hard_state(stores.stable, meta.last.term));
+  PROA_TRY(driver::mark_recovery(stores.stable, true));
   PROA_TRY(driver::renew_cluster(stores.stable, meta.configuration.configuration, meta.last.index,
                                  meta.cluster));
   PROA_TRY(sink->close());
@@ -78,17 +90,6 @@ Result<void> store(Fsm& fsm, Stores stores, const SnapshotMeta& meta) {
                     "of two with the same end, SnapshotStore::list must put the later one first");
   }
   return {};
-}
-
-/// No leader will send the entries that this server waits for. A copied snapshot has no stored
-/// term, and a start refuses a log without one.
-Result<void> settle_hard_state(StableStore& stable, Term last) {
-  PROA_TRY(HardState state, driver::load_hard_state(stable));
-  if (last <= state.term && state.catch_up_to == LogIndex{} && !state.repair_floor) return {};
-  if (state.term < last) state = {.term = last, .cluster = state.cluster};
-  state.catch_up_to = {};
-  state.repair_floor.reset();
-  return driver::save(stable, state);
 }
 
 }  // namespace
@@ -116,8 +117,8 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
                  {.last = last,
                   .configuration = {.configuration = configuration, .index = {1}},
                   .cluster = cluster}));
-  PROA_TRY(settle_hard_state(stores.stable, last.term));
-  return stores.logs.write({.restart_after = last});
+  PROA_TRY(stores.logs.write({.restart_after = last}));
+  return driver::mark_recovery(stores.stable, false);
 }
 
 }  // namespace proa

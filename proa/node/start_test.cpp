@@ -1,6 +1,7 @@
 // Goal: the settings for a start do what they say, and servers with different ones work together.
 
 #include "proa/node/detail/memory_servers_test.hpp"
+#include "proa/node/recover.hpp"
 
 namespace proa {
 namespace {
@@ -34,6 +35,43 @@ TEST_F(Starting, LeavesTheSnapshotToAStateMachineThatHasItAlready) {
   start("a");
   EXPECT_EQ(nodes["a"].fsm->restored, LogIndex{});
   EXPECT_TRUE(all_hold("z")) << nodes["a"].fsm->text();
+}
+
+// The server might have the new members with the old identity, or the other way round.
+TEST_F(Starting, FailsUntilAnInterruptedRecoveryIsRepeated) {
+  struct FailingStable final : StableStore {
+    Result<void> open() override { return {}; }
+    Result<std::optional<SharedBytes>> get(std::string_view key) const override {
+      return inner->get(key);
+    }
+    Result<void> set(std::span<const KeyValue> values) override {
+      if (sets_left-- == 0) return fail(Errc::io_error, "input/output error");
+      return inner->set(values);
+    }
+    StableStore* inner = nullptr;
+    int sets_left = 0;
+  };
+  for (const int sets : {1, 2}) {
+    nodes.clear();
+    found_with_snapshot();
+    stop("a");
+    Node& node = nodes["a"];
+    FailingStable failing;
+    failing.inner = node.stable.get();
+    failing.sets_left = sets;
+    TextFsm fsm;
+    ASSERT_FALSE(
+        recover_cluster(node.config, fsm, {*node.logs, failing, *node.snapshots}, voters("a")));
+    const auto raft =
+        Raft::create(node.config, node.fsm, node.logs, node.stable, node.snapshots,
+                     std::make_shared<DirectTransport>(network, new_runtime(),
+                                                       DirectTransportOptions{.address = {"a"}}));
+    ASSERT_FALSE(raft);
+    EXPECT_EQ(raft.error().code, Errc::invalid_config);
+    ASSERT_TRUE(recover_cluster(node.config, fsm, node.stores(), voters("a")));
+    start("a");
+    EXPECT_TRUE(all_hold("xyz"));
+  }
 }
 
 TEST_F(Starting, AppliesWhatIsKnownToBeCommittedBeforeItReturnsIfAsked) {
