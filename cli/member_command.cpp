@@ -62,7 +62,7 @@ SharedBytes body_of(LogIndex based_on, const ServerId& id) {
 
 /// Refuses the change if the voters that remain without `gone` have no quorum.
 Exit refuse_if_unsafe(AdminClient& client, ClusterView view, const Server& gone,
-                      const std::string& change) {
+                      const std::string& change, bool knows_force = true) {
   mark_behind(view, client);
   std::size_t voters = 0;
   std::size_t reached = 0;
@@ -85,17 +85,20 @@ Exit refuse_if_unsafe(AdminClient& client, ClusterView view, const Server& gone,
   if (voters == 0) return report(Exit::refused, change + " would leave no voter");
   if (!diverged.empty()) {
     return report(Exit::refused, change + " would leave no quorum: " + diverged + " has other data",
-                  "replace " + diverged + " first");
+                  "replace " + diverged +
+                      " first, once the other voters have a quorum. If they are lost, see proa "
+                      "recover --help");
   }
   if (!behind.empty()) {
     return report(Exit::refused, change + " would stop all writes: " + behind + " lags",
                   "wait until proa status shows it as healthy; if it stays behind, see its log");
   }
-  return report(Exit::refused,
-                change + " would leave " + std::to_string(voters) + " voters, of which " +
-                    std::to_string(voters - reached) + " cannot be reached (" + missing +
-                    "): no quorum",
-                "start " + missing + " first; --force makes the change anyway");
+  return report(
+      Exit::refused,
+      change + " would leave " + std::to_string(voters) + " voters, of which " +
+          std::to_string(voters - reached) + " cannot be reached (" + missing + "): no quorum",
+      "start " + missing + " first" + (knows_force ? "; --force makes the change anyway" : "") +
+          ". If the data of most voters is lost, see proa recover --help");
 }
 
 /// Without a leader the newest configuration may be old, or may never be committed.
@@ -139,7 +142,8 @@ Exit add_server(const ClusterOptions& options, AdminClient& client, const Server
     }
     const Server* const earlier = earlier_at(*view, server);
     if (earlier != nullptr && earlier->suffrage == Suffrage::voter) {
-      const Exit safe = refuse_if_unsafe(client, *view, *earlier, "replacing " + earlier->id.value);
+      const Exit safe = refuse_if_unsafe(client, *view, *earlier, "replacing " + earlier->id.value,
+                                         /*knows_force=*/false);
       if (safe != Exit::ok) return safe;
     }
     const auto answer =

@@ -34,7 +34,7 @@ void end_at_the_latest_after(Duration limit) {
 /// An older copy of the data lacks acknowledged writes and votes. So the advice for damaged or
 /// missing files is never to bring them back.
 Exit report_stop(Error why) {
-  if (why.code == Errc::corrupt) {
+  if (why.code == Errc::corrupt && !why.detail.ends_with(kLogIsEnoughAdvice)) {
     why.detail = why.detail.substr(0, why.detail.rfind("; ")) + kDamageAdvice +
                  ". With an empty data directory, --cluster must name the other members";
   }

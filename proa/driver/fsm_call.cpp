@@ -22,11 +22,11 @@ class Call final : public Responses {
   /// A command that a caller waits for is new, so the state machine cannot have it.
   Result<void> skip(const Entry& entry) const {
     if (answers_.wanted.empty() || !answers_.wanted[entry.index.value - first_.value]) return {};
-    return fail(Errc::corrupt, "a new command has index " + to_string(entry.index) +
-                                   ", but the state machine has stored the entries up to " +
-                                   to_string(done_) +
-                                   ": its storage is of another or a longer log. To keep its data, "
-                                   "call recover_cluster with it. Otherwise move it aside");
+    return fail(Errc::corrupt,
+                "a new command has index " + to_string(entry.index) +
+                    ", but the state machine has stored the entries up to " + to_string(done_) +
+                    ": its storage is of another or a longer log. To keep its data, call "
+                    "recover_cluster with it. Otherwise give the state machine a new storage");
   }
 
   void add(const Entry& entry) {
@@ -83,10 +83,10 @@ Result<void> run(Fsm& fsm, const Entry& entry, Call& call, LogIndex& last_change
       return {};
     }
   }
-  return fail(Errc::corrupt, "entry " + to_string(entry.index) + " is of kind " +
-                                 to_string(entry.kind) +
-                                 ", which this version does not know; a newer version wrote it: "
-                                 "install that version here too");
+  return fail(Errc::unsupported_protocol,
+              "entry " + to_string(entry.index) + " is of kind " + to_string(entry.kind) +
+                  ", which this version does not know; a newer version wrote it: "
+                  "install that version here too");
 }
 
 }  // namespace

@@ -20,8 +20,9 @@ struct FsmAnswers {
 
 /// Runs entries through the state machine in order. Commands go into one call of Fsm::apply until a
 /// configuration comes between them. The state machine sees no no-ops and barriers, and no entries
-/// up to its durable_index(). Errors: corrupt, for an unknown kind of entry, a configuration that
-/// does not decode, or a wanted command up to that index. Threads: the fsm lane.
+/// up to its durable_index(). Errors: unsupported_protocol, for an unknown kind of entry; corrupt,
+/// for a configuration that does not decode or a wanted command up to that index. Threads: the fsm
+/// lane.
 Result<void> run(Fsm& fsm, const EntryView& entries, FsmAnswers& answers);
 
 }  // namespace proa::driver

@@ -78,7 +78,7 @@ TEST(StateMachine, StopsAtAnUnknownKindOfEntry) {
   FsmAnswers answers;
   const auto ran = run(fsm, entries_at(5, {2}, static_cast<EntryKind>(77)), answers);
   ASSERT_FALSE(ran);
-  EXPECT_EQ(ran.error().code, Errc::corrupt);
+  EXPECT_EQ(ran.error().code, Errc::unsupported_protocol);
   EXPECT_NE(ran.error().detail.find("77"), std::string::npos);
 }
 

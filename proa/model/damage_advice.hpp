@@ -10,4 +10,8 @@ inline constexpr const char* kDamageAdvice =
     "Otherwise recover the cluster from another server, or restore a backup into a new cluster. "
     "Never start on an older copy of this directory: it lacks acknowledged writes";
 
+/// Instead of that, if only snapshots are damaged and the log was never compacted.
+inline constexpr const char* kLogIsEnoughAdvice =
+    "; the log has all their entries: move these snapshots out of the data directory and try again";
+
 }  // namespace proa

@@ -50,7 +50,7 @@ Result<std::optional<SnapshotMeta>> snapshot_of(const RaftParts& parts,
   const Runtime& runtime = *parts.transport->runtime();
   const Instant begun = runtime.now();
   PROA_TRY(std::optional<SnapshotMeta> newest,
-           restore_newest(*parts.fsm, *parts.snapshots, *parts.config.logger));
+           restore_newest(*parts.fsm, *parts.snapshots, *parts.config.logger, restored.log.log));
   if (newest) driver::report_restore(*parts.config.metrics, runtime.now() - begun);
   return newest;
 }

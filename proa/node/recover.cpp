@@ -32,7 +32,7 @@ Result<LogPosition> apply_log(Fsm& fsm, Stores stores, const LogSummary& log,
     return fail(Errc::corrupt,
                 "the log starts at index " + to_string(log.log.entries.first) +
                     " but no usable snapshot ends after " + to_string(covered) +
-                    ": the entries between them are lost. Keep this data directory, and recover "
+                    ": the entries between them are lost; keep this data directory, and recover "
                     "the cluster from another server or restore a backup");
   }
   LogPosition last = last_of(log, snapshot);
@@ -42,8 +42,8 @@ Result<LogPosition> apply_log(Fsm& fsm, Stores stores, const LogSummary& log,
     return fail(Errc::corrupt, "snapshot " + stored.front().id +
                                    " cannot be restored, and the other data ends before it, at " +
                                    to_string(last) +
-                                   ". Recover the cluster from another server. To accept the loss, "
-                                   "move that snapshot aside and try again");
+                                   "; recover the cluster from another server. To accept the loss, "
+                                   "move that snapshot out of the data directory and try again");
   }
   PROA_TRY(replay(fsm, stores.logs, {.first = next(covered), .last = last.index}, config));
   return last;
@@ -109,7 +109,7 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
   PROA_TRY(const LogSummary log, stores.logs.open());
   PROA_TRY(driver::check_log(stores.stable, log));
   PROA_TRY(const std::optional<SnapshotMeta> snapshot,
-           restore_newest(guarded, stores.snapshots, *config.logger));
+           restore_newest(guarded, stores.snapshots, *config.logger, log.log));
   PROA_TRY(const LogPosition last, apply_log(guarded, stores, log, snapshot, config));
   PROA_TRY(const ClusterId cluster, cluster_in(snapshot, stores, log));
   // As in hashicorp/raft the configuration gets index 1. No entry that remains contradicts it.

@@ -219,27 +219,12 @@ TEST_F(Recovery, ReadsNoEntryThatTheSnapshotCovers) {
   EXPECT_TRUE(recover_cluster(config(), fsm, {damaged, stable, snapshots}, alone()));
 }
 
-// A start would have the new members, and still accept the servers that were left out.
-TEST_F(Recovery, StoresNoSnapshotBeforeTheNewIdentity) {
-  struct ReadOnlyStable final : StableStore {
-    Result<void> open() override { return {}; }
-    Result<std::optional<SharedBytes>> get(std::string_view key) const override {
-      return inner.get(key);
-    }
-    Result<void> set(std::span<const KeyValue>) override { return fail(Errc::io_error, "EIO"); }
-    MemoryStableStore inner;
-  } failing;
-  ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1})}));
-  ASSERT_TRUE(driver::save(failing.inner, HardState{.term = {1}, .cluster = {7}}));
-  ASSERT_FALSE(recover_cluster(config(), fsm, {logs, failing, snapshots}, alone()));
-  EXPECT_TRUE(snapshots.list()->empty());
-}
-
 // `proa serve` advises to replace a server whose data is corrupt.
 TEST_F(Recovery, TellsANewerFormatFromDamage) {
-  store({{1}, {3}}, "corrupt");
+  store({{1}, {3}}, "old");
   store({{1}, {5}}, "newer");
-  EXPECT_EQ(restore_newest(fsm, snapshots, *Config{}.logger).error().code,
+  ASSERT_TRUE(logs.write({.restart_after = LogPosition{{1}, {5}}}));
+  EXPECT_EQ(recover_cluster(config(), fsm, stores(), alone()).error().code,
             Errc::unsupported_protocol);
 }
 

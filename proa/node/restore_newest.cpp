@@ -7,6 +7,8 @@
 #include "proa/driver/fsm_call.hpp"
 #include "proa/driver/fsm_restore.hpp"
 #include "proa/driver/log.hpp"
+#include "proa/model/damage_advice.hpp"
+#include "proa/model/replaced_log.hpp"
 
 namespace proa {
 namespace {
@@ -37,13 +39,15 @@ Result<void> restore_logged(Fsm& fsm, const OpenSnapshot& snapshot, Logger& logg
 }  // namespace
 
 Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots,
-                                                   Logger& logger) {
+                                                   Logger& logger, const EntriesSummary& log) {
   PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
   if (stored.empty()) return std::optional<SnapshotMeta>{};
   std::string failures;
   Errc code = Errc::corrupt;
   bool was_touched = false;  // a restore that has failed may have left half a state
   for (const SnapshotMeta& meta : stored) {
+    // The gap behind this snapshot would look like damage.
+    if (code == Errc::unsupported_protocol && next(meta.last.index) < log.entries.first) break;
     Result<OpenSnapshot> snapshot = snapshots.open(meta.id);
     Result<void> restored;
     if (!snapshot) {
@@ -61,6 +65,10 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
     if (restored.error().code == Errc::unsupported_protocol) code = Errc::unsupported_protocol;
     failures += "\n  " + meta.id + ": " + to_string(restored.error());
   }
+  const LogPosition newest = stored.front().last;
+  const bool log_is_enough = log.entries.first == LogIndex{1} && newest.index <= log.entries.last &&
+                             !is_replaced(log, newest);
+  if (code == Errc::corrupt && log_is_enough) failures += kLogIsEnoughAdvice;
   return fail(code, "failed to load any existing snapshots:" + failures);
 }
 

@@ -20,8 +20,8 @@ std::string_view file_hint(int error_number) {
       return "; the user that runs this process needs read and write permission for the path and "
              "every directory above it";
     case EROFS:
-      return "; the file system is mounted read-only: mount it writable or choose another "
-             "directory";
+      return "; the file system is mounted read-only: mount it writable. Only a new server may use "
+             "another directory";
     case EMFILE:
     case ENFILE:
       return "; too many files are open: raise the limit (ulimit -n)";

@@ -40,7 +40,7 @@ Result<void> check_marker(FileSystem& files, const std::string& path) {
   const bool whole =
       error == std::errc{} && end + 1 == digits.data() + digits.size() && *end == '\n';
   if (!text.starts_with(kMarkerText) || !whole || format == 0) {
-    return refused(Errc::corrupt, path + ": damaged; its first line must be `" +
+    return refused(Errc::corrupt, path + ": damaged: its first line must be `" +
                                       std::string(kMarkerText) + std::to_string(kFormat) + "`");
   }
   if (format > kFormat) {
@@ -71,6 +71,12 @@ Result<void> refuse_other_files(FileSystem& files, const std::string& directory)
                    directory +
                        " holds the data of a hashicorp/raft server; give this server an "
                        "empty directory and add it to the cluster as a new member");
+  }
+  if (std::ranges::count(entries, "stable", &DirectoryEntry::name) > 0) {
+    return refused(Errc::invalid_config,
+                   directory + " looks like a data directory of proa, but lacks the file " +
+                       kMarkerName + "; delete nothing. If it is one, write the line `" +
+                       std::string(kMarkerText) + std::to_string(kFormat) + "` to that file");
   }
   return refused(Errc::invalid_config, directory + " is not a data directory of proa: it holds " +
                                            foreign->name + "; use an empty directory");

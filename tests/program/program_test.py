@@ -251,6 +251,26 @@ class RefusedStarts(ProgramTest):
         cluster.running["n1"].wait_line("now Leader")
         self.assertEqual(cluster.client("n1")("GET", "k"), "v")
 
+    def test_the_advice_for_a_lost_marker_or_snapshot_keeps_all_keys(self):
+        cluster = self.server_with_a_key()
+        self.assertEqual(cluster.client("n1")("SAVE"), "OK")
+        self.assertEqual(cluster.client("n1")("SET", "later", "w"), "OK")
+        self.assertEqual(cluster.stop("n1"), OK)
+        data = cluster.member("n1").data
+        line = "proa data directory, format 1"
+        (data / "proa-format").unlink()
+        self.refused(cluster.command("n1"), USAGE, "hint: delete nothing", line)
+        (data / "proa-format").write_text("")
+        self.refused(cluster.command("n1"), FAILED, line)
+        (data / "proa-format").write_text(line + "\n")
+        (state,) = data.glob("snapshots/*/state.bin")
+        state.write_bytes(bytes(state.stat().st_size))
+        self.refused(cluster.command("n1"), FAILED, "hint: the log has all their entries")
+        state.parent.rename(self.directory / "aside")
+        cluster.start_all()
+        cluster.running["n1"].wait_line("now Leader")
+        self.assertEqual(cluster.client("n1")("MGET", "k", "later"), ["v", "w"])
+
     def test_a_damaged_identity(self):
         cluster = self.server_with_a_key()
         self.assertEqual(cluster.stop("n1"), OK)

@@ -15,7 +15,7 @@ namespace proa {
 /// on its own disk. Returns nothing if there is no snapshot. Errors if none of them can be read:
 /// unsupported_protocol if one has a newer format, else corrupt.
 Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots,
-                                                   Logger& logger);
+                                                   Logger& logger, const EntriesSummary& log = {});
 
 /// Runs the entries through the state machine, at most Config::apply_entries_max at once.
 Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, const Config& config,
