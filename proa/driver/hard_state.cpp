@@ -139,16 +139,20 @@ Result<void> settle_cluster(StableStore& store, HardState& state, bool has_data)
       std::array{number(kClusterKey, state.cluster.value), number(kClusterBeforeKey, 0)});
 }
 
-/// The mark holds for one term: an older release does not remove it when it runs the server.
-Result<void> mark_recovery(StableStore& store, bool is_under_way) {
+/// The mark holds until a later term: an older release does not remove it when it runs the server.
+Result<void> begin_recovery(StableStore& store, Term last) {
   PROA_TRY(const std::uint64_t term, load_number(store, kCurrentTermKey));
-  return store.set(std::array{number(kRecoveringKey, is_under_way ? term + 1 : 0)});
+  return store.set(std::array{number(kRecoveringKey, std::max(term, last.value) + 1)});
+}
+
+Result<void> end_recovery(StableStore& store) {
+  return store.set(std::array{number(kRecoveringKey, 0)});
 }
 
 Result<void> check_no_recovery(const StableStore& store) {
   PROA_TRY(const std::uint64_t term, load_number(store, kCurrentTermKey));
   PROA_TRY(const std::uint64_t mark, load_number(store, kRecoveringKey));
-  if (mark == 0 || mark != term + 1) return {};
+  if (mark <= term) return {};
   return fail(Errc::invalid_config,
               "a recovery of this data has not finished; run it again, then start the server");
 }

@@ -45,7 +45,9 @@ Result<void> renew_cluster(StableStore& store, const Configuration& configuratio
 Result<void> settle_cluster(StableStore& store, HardState& state, bool has_data);
 /// A recovery changes identity, snapshots and log one after another. No server may start in
 /// between.
-Result<void> mark_recovery(StableStore& store, bool is_under_way);
+/// `last`: the term in which the recovered data ends.
+Result<void> begin_recovery(StableStore& store, Term last);
+Result<void> end_recovery(StableStore& store);
 /// Errors: invalid_config, if a recovery is under way.
 Result<void> check_no_recovery(const StableStore& store);
 

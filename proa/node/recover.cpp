@@ -71,13 +71,12 @@ Result<void> settle_hard_state(StableStore& stable, Term last) {
   return driver::save(stable, state);
 }
 
-/// Writes the state first: if the disk has no space for it, the server can start as it was.
+/// Writes the state first: after an error in that, such as a full disk, the server can still start.
 Result<void> store(Fsm& fsm, Stores stores, const SnapshotMeta& meta) {
   PROA_TRY(const std::unique_ptr<Fsm::Snapshot> state, fsm.snapshot());
   PROA_TRY(const std::unique_ptr<SnapshotSink> sink, stores.snapshots.create(meta));
   PROA_TRY(driver::write_snapshot(*state, *sink));
-  PROA_TRY(settle_hard_state(stores.stable, meta.last.term));
-  PROA_TRY(driver::mark_recovery(stores.stable, true));
+  PROA_TRY(driver::begin_recovery(stores.stable, meta.last.term));
   PROA_TRY(driver::renew_cluster(stores.stable, meta.configuration.configuration, meta.last.index,
                                  meta.cluster));
   PROA_TRY(sink->close());
@@ -117,8 +116,9 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
                  {.last = last,
                   .configuration = {.configuration = configuration, .index = {1}},
                   .cluster = cluster}));
+  PROA_TRY(settle_hard_state(stores.stable, last.term));
   PROA_TRY(stores.logs.write({.restart_after = last}));
-  return driver::mark_recovery(stores.stable, false);
+  return driver::end_recovery(stores.stable);
 }
 
 }  // namespace proa
