@@ -59,6 +59,11 @@ struct DatabaseFsm final : Fsm {
 };
 
 struct OwnStorage : ::testing::Test {
+  /// A task that never ran holds its runtime.
+  ~OwnStorage() override {
+    for (const auto& runtime : runtimes)
+      runtime->kill();
+  }
   void SetUp() override {
     config.local_id = {"a"};
     ASSERT_TRUE(bootstrap_cluster(config, {*logs, *stable, *snapshots}, alone));
@@ -71,8 +76,8 @@ struct OwnStorage : ::testing::Test {
       ASSERT_TRUE(await(raft->apply(bytes_of(std::int64_t{1}))));
   }
   std::unique_ptr<Raft> start() {
-    const auto runtime =
-        std::make_shared<testing::SimRuntime>(scheduler, testing::SimRuntimeOptions{}, ++runs);
+    const auto runtime = runtimes.emplace_back(
+        std::make_shared<testing::SimRuntime>(scheduler, testing::SimRuntimeOptions{}, ++runs));
     auto raft =
         Raft::create(config, std::make_shared<DatabaseFsm>(database), logs, stable, snapshots,
                      std::make_shared<DirectTransport>(network, runtime,
@@ -104,6 +109,7 @@ struct OwnStorage : ::testing::Test {
   Database database;
   testing::Scheduler scheduler{1};
   std::uint64_t runs = 0;
+  std::vector<std::shared_ptr<testing::SimRuntime>> runtimes;
   std::shared_ptr<DirectNetwork> network =
       std::make_shared<DirectNetwork>(std::make_shared<ImmediateDelivery>());
 };
