@@ -118,9 +118,8 @@ Result<void> renew_cluster(StableStore& store, const Configuration& configuratio
   PROA_TRY(std::uint64_t before, load_number(store, kClusterBeforeKey));
   PROA_TRY(const std::uint64_t recovered_at, load_number(store, kRecoveredAtKey));
   if (before == 0) {
-    PROA_TRY(before,
-             load_number(store, recovered_at != 0 && recovered_at == last.value ? kRecoveredFromKey
-                                                                                : kClusterKey));
+    const bool repeats = recovered_at != 0 && recovered_at == last.value;
+    PROA_TRY(before, load_number(store, repeats ? kRecoveredFromKey : kClusterKey));
   }
   if (before == 0) before = in_data.value;
   if (before == 0) return {};

@@ -44,8 +44,7 @@ Result<void> renew_cluster(StableStore& store, const Configuration& configuratio
 /// For a start with data, or without. Without data a server belongs to no cluster.
 Result<void> settle_cluster(StableStore& store, HardState& state, bool has_data);
 /// A recovery changes identity, snapshots and log one after another. No server may start in
-/// between.
-/// `last`: the term in which the recovered data ends.
+/// between. `last`: the term in which the recovered data ends.
 Result<void> begin_recovery(StableStore& store, Term last);
 Result<void> end_recovery(StableStore& store);
 /// Errors: invalid_config, if a recovery is under way.
