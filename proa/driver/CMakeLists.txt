@@ -6,7 +6,7 @@ proa_library(driver
           inbox.hpp lane_task.hpp leader_link.hpp load_metrics.hpp log.hpp log_cache.hpp log_writer.hpp
           open_requests.hpp peer_link.hpp peer_links.hpp pending_callers.hpp pending_entries.hpp
           probe.hpp proposal.hpp proposal_batcher.hpp proposer.hpp queries.hpp read_load.hpp resource_use.hpp
-          round_pausing.hpp round_splitting.hpp round_times.hpp slow_writes.hpp snapshot_installer.hpp
+          round_pausing.hpp round_sizes.hpp round_splitting.hpp round_times.hpp slow_writes.hpp snapshot_installer.hpp
           snapshot_pause.hpp snapshot_receiver.hpp snapshot_sender.hpp snapshot_taker.hpp state_copier.hpp
           state_metrics.hpp trials.hpp turn.hpp user_restore.hpp
   SOURCES applier.cpp call_forwarder.cpp command_forwarder.cpp command_queue.cpp driver.cpp driver_calls.cpp

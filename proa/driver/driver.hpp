@@ -43,6 +43,7 @@ struct DriverParts {
   LogIndex applied = {};              ///< the state machine has everything up to here
   /// With it a follower forwards requests to its leader. May be absent.
   std::shared_ptr<LeaderLink> leader_link = {};
+  RoundSizes round_sizes = {};
 };
 
 /// Gets the state that a node publishes. Threads: the loop.

@@ -124,7 +124,7 @@ TEST_F(DriverWithFewBytes, TakesOneRoundAndThenWaitsForItsDisk) {
 
 TEST_F(DriverWithLimits, BeginsRoundsOfLimitedSizeWithoutAPause) {
   become_leader();
-  propose(5, std::string(Proposer::kRoundBytes / 2, 'x'));
+  propose(5, std::string(RoundSizes{}.round_bytes / 2, 'x'));
   run_for(8ms);
   EXPECT_EQ(stand(), "last 4, committed 2, durable 4");
   accept_append("b");

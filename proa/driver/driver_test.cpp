@@ -47,7 +47,7 @@ TEST_F(DriverOfAServer, WritesALargeRoundOnTheLogLaneAndASmallOneOnTheLoop) {
     accept_append("b");
     settle();
   }
-  propose(LogWriter::kLargeWriteMin / wire::kEntryBytesMin);
+  propose(RoundSizes{}.large_write_bytes / wire::kEntryBytesMin);
   settle();
   EXPECT_EQ(listener->view.durable_index, listener->view.last_log.index);
   EXPECT_EQ(runtime->counters(Lane::log).lane_tasks, before + 1);

@@ -30,7 +30,9 @@ struct LogWriter::Job {
     return batch.truncate_from || batch.restart_after || !batch.entries.empty();
   }
 
-  bool is_large() const { return leads && batch.entries.encoded_bytes() >= kLargeWriteMin; }
+  bool is_large() const {
+    return leads && batch.entries.encoded_bytes() >= parts->sizes.large_write_bytes;
+  }
 
   /// On the log lane.
   void carry_out() {

@@ -26,6 +26,7 @@ struct DiskParts {
   std::shared_ptr<Logger> logger = {};
   Duration election_timeout = {};
   bool log_is_untouched = false;  ///< nothing was ever written to it
+  RoundSizes sizes = {};
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
 };
 
@@ -34,10 +35,6 @@ struct DiskParts {
 /// writes nothing more. Threads: the loop.
 class LogWriter {
  public:
-  /// From this size on, another thread writes a leader's entries while the loop sends them. For a
-  /// smaller write, waking that thread and sharing the entries with it costs more than it gains.
-  static constexpr std::size_t kLargeWriteMin = std::size_t{128} << 10;
-
   /// All of these must outlive the writer.
   struct Surroundings {
     LaneExecutor& log_lane;

@@ -4,6 +4,7 @@
 
 #include "proa/core/consensus.hpp"
 #include "proa/driver/resource_use.hpp"
+#include "proa/driver/round_sizes.hpp"
 #include "proa/model/log_summary.hpp"
 
 namespace proa::driver {
@@ -13,6 +14,8 @@ namespace proa::driver {
 class Probe {
  public:
   virtual ~Probe() = default;
+  /// Smaller sizes let a light load reach the code for heavy ones.
+  virtual RoundSizes round_sizes() const { return {}; }
   /// Called once, before the first turn, with the state from disk.
   virtual void restored(const core::StoredState&) {}
   /// The effects that the core gave in this turn, before they are carried out, and the core's state

@@ -60,7 +60,7 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
 
 void ProposalBatcher::on_lost_leadership() {
   uncommitted_.clear();
-  splitting_ = {};
+  splitting_ = RoundSplitting{split_commands_};
   pausing_ = {};
   cancel_pause();
 }

@@ -6,6 +6,7 @@
 #include "proa/base/ids.hpp"
 #include "proa/base/time.hpp"
 #include "proa/driver/round_pausing.hpp"
+#include "proa/driver/round_sizes.hpp"
 #include "proa/driver/round_splitting.hpp"
 
 namespace proa::driver {
@@ -20,6 +21,8 @@ class ProposalBatcher {
   static constexpr std::size_t kNoRound = SIZE_MAX;
   /// A pause lasts until the callers have sent, but at most half as long as a round.
   static constexpr Duration kPauseMax = std::chrono::milliseconds{2};
+
+  explicit ProposalBatcher(const RoundSizes& sizes) : split_commands_(sizes.split_commands) {}
 
   /// The number of waiting proposals that a round needs; kNoRound: none may begin.
   std::size_t proposals_min(Instant now) const;
@@ -52,7 +55,8 @@ class ProposalBatcher {
   void end_pause(std::size_t commands);
 
   std::deque<Round> uncommitted_;
-  RoundSplitting splitting_;
+  std::size_t split_commands_;
+  RoundSplitting splitting_{split_commands_};
   RoundPausing pausing_;
   Duration round_time_ = {};  ///< moving average
   std::size_t expected_ = 0;  ///< commands that the pause waits for; 0: there is no pause

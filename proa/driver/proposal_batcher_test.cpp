@@ -15,7 +15,7 @@ struct RoundsOfALeader : ::testing::Test {
     now = now + duration;
     batcher.on_committed(now, last);
   }
-  ProposalBatcher batcher;
+  ProposalBatcher batcher{RoundSizes{}};
   Instant now{1s};
   LogIndex last{};
 };

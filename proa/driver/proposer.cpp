@@ -14,6 +14,7 @@ namespace proa::driver {
 Proposer::Proposer(ProposerParts parts, Surroundings around)
     : parts_(std::move(parts)),
       around_(around),
+      batcher_(parts_.sizes),
       times_(parts_.metrics),
       pause_(parts_.runtime, [this] { around_.turn.request_turn(); }) {}
 
@@ -21,11 +22,11 @@ void Proposer::propose(Instant now) {
   if (batcher_.open() > 0) {
     const Inbox::Held waiting = parts_.inbox->held();
     batcher_.on_committed(now, around_.core.commit_index(), waiting.proposals, waiting.bytes);
-    if (waiting.bytes >= kRoundBytes) batcher_.cancel_pause();
+    if (waiting.bytes >= parts_.sizes.round_bytes) batcher_.cancel_pause();
   }
   const std::size_t wanted = around_.core.leads() ? proposals_min(now) : 1;
-  const std::size_t left =
-      parts_.inbox->take_proposals(wanted, submitted_, batcher_.proposals_max(), kRoundBytes);
+  const std::size_t left = parts_.inbox->take_proposals(
+      wanted, submitted_, batcher_.proposals_max(), parts_.sizes.round_bytes);
   report_waiting(left);
   batcher_.on_waiting(submitted_.size() + left);
   if (left > 0 && !submitted_.empty()) around_.turn.request_turn();

@@ -22,6 +22,7 @@ struct ProposerParts {
   std::shared_ptr<LogStore> logs = {};
   std::size_t requests_max = 0;  ///< Config::inbox_requests_max
   std::size_t bytes_max = 0;     ///< Config::inbox_bytes_max
+  RoundSizes sizes = {};
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
   std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();
 };
@@ -30,11 +31,6 @@ struct ProposerParts {
 /// the core appends. Threads: the loop.
 class Proposer {
  public:
-  /// A round ends with the proposal that reaches this size. The log cache drops whole rounds, so it
-  /// must have room for several, or the leader reads what it has just written for its followers.
-  /// A round should also fit into NetOptions::window_bytes, or it takes two round trips.
-  static constexpr std::size_t kRoundBytes = std::size_t{3} << 20;
-
   /// All of these must outlive the proposer.
   struct Surroundings {
     core::Consensus& core;

@@ -17,7 +17,7 @@ void RoundSplitting::on_committed(const Trials::Round& round, Bytes bytes, Insta
   load_before_ = std::exchange(load_, 0);
   const bool has_bytes = 2 * std::exchange(rounds_with_bytes_, 0) > trials_.rounds();
   const bool rounds_fit = std::exchange(largest_round_, 0) <= kRoundBytesMax;
-  const bool has_many = load_before_ >= (has_bytes && rounds_fit ? 2 : kCommandsMin);
+  const bool has_many = load_before_ >= (has_bytes && rounds_fit ? 2 : commands_min_);
   if (has_many || splits()) trials_.compare();
   if (!has_many) trials_.turn_off();
 }

@@ -12,8 +12,7 @@ namespace proa::driver {
 /// every server syncs twice as often. Trials show which way commits more. Threads: the loop.
 class RoundSplitting {
  public:
-  /// Splitting needs so many commands that are open at once, or so many bytes during most rounds.
-  static constexpr std::size_t kCommandsMin = 512;
+  /// Splitting needs `commands_min` that are open at once, or so many bytes during most rounds.
   static constexpr std::size_t kBytesMin = std::size_t{2} << 20;
   /// Bytes are no reason to split larger rounds: the log cache would lose them too early.
   static constexpr std::size_t kRoundBytesMax = std::size_t{5} << 20;
@@ -25,6 +24,8 @@ class RoundSplitting {
     std::size_t open = 0;  ///< of all commands, when the round is committed
   };
 
+  explicit RoundSplitting(std::size_t commands_min) : commands_min_(commands_min) {}
+
   bool splits() const { return trials_.is_on(); }
   /// The most commands that were open at once lately.
   std::size_t load() const;
@@ -34,6 +35,7 @@ class RoundSplitting {
   void on_committed(const Trials::Round& round, Bytes bytes, Instant now);
 
  private:
+  std::size_t commands_min_;
   Trials trials_{{.periods_per_trial_max = kPeriodsPerTrialMax}};
   std::size_t load_ = 0;            ///< in this period
   std::size_t load_before_ = 0;     ///< in the previous one

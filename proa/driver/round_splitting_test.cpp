@@ -9,6 +9,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
+constexpr std::size_t kCommandsMin = 512;
+
 struct SplittingOfRounds : ::testing::Test {
   /// Each caller commits one command.
   void cycle() {
@@ -32,7 +34,7 @@ struct SplittingOfRounds : ::testing::Test {
     return ways;
   }
 
-  RoundSplitting splitting;
+  RoundSplitting splitting{kCommandsMin};
   std::size_t callers = 1024;
   RoundSplitting::Bytes bytes;
   Duration whole = 4ms;  ///< of a cycle
@@ -57,7 +59,7 @@ TEST_F(SplittingOfRounds, MustGainMoreThanALittle) {
 }
 
 TEST_F(SplittingOfRounds, IsNeverTriedWithFewCallers) {
-  callers = RoundSplitting::kCommandsMin - 1;
+  callers = kCommandsMin - 1;
   EXPECT_EQ(periods(6), "------");
 }
 
@@ -96,7 +98,7 @@ TEST_F(SplittingOfRounds, EndsWhenTheCallersLeave) {
 
 TEST_F(SplittingOfRounds, LosesATrialInWhichFewerCommandsAreOpen) {
   EXPECT_EQ(periods(1), "-");
-  callers = RoundSplitting::kCommandsMin - 2;
+  callers = kCommandsMin - 2;
   EXPECT_EQ(periods(1), "s");
   callers = 1024;
   EXPECT_EQ(periods(4), "----");

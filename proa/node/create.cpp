@@ -165,6 +165,7 @@ Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<drive
       leader = std::make_shared<LeaderCalls>(inner->runtime, calls, parts.config.local_id,
                                              parts.config.responses);
     }
+    const driver::RoundSizes sizes = probe ? probe->round_sizes() : driver::RoundSizes{};
     inner->driver = std::make_shared<driver::Driver>(
         driver::DriverParts{.config = std::move(parts.config),
                             .runtime = inner->runtime,
@@ -177,7 +178,8 @@ Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<drive
                             .probe = std::move(probe),
                             .restored = std::move(restored),
                             .applied = applied,
-                            .leader_link = std::move(leader)},
+                            .leader_link = std::move(leader),
+                            .round_sizes = sizes},
         inner->publisher);
     if (calls != nullptr) inner->serve(calls);
     started = inner->driver->start();

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "proa/base/detail/recorded_metrics_test.hpp"
+#include "proa/driver/round_sizes.hpp"
 #include "proa/driver/round_splitting.hpp"
 #include "proa/node/detail/cluster_fixture_test.hpp"
 
@@ -12,7 +13,7 @@ using namespace std::chrono_literals;
 /// So many callers that the leader tries to split their commands into two rounds. Each caller
 /// proposes its next command when the last one has completed.
 struct ManyCallers : SimulatedServers {
-  static constexpr std::size_t kCallers = driver::RoundSplitting::kCommandsMin;
+  static constexpr std::size_t kCallers = driver::RoundSizes{}.split_commands;
 
   void start(Duration sync) {
     found({.adjust = [&](testing::SimClusterOptions& options) {

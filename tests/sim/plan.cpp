@@ -52,6 +52,7 @@ void draw_use(Choices random, Plan& plan) {
       static_cast<FsmTrouble>(random.weighted(std::array<std::uint64_t, 3>{12, 1, 1}));
   const bool forwards = random.percent(30);
   plan.cluster.config.forward_to_leader = forwards && plan.cluster.wire == testing::Wire::bytes;
+  plan.cluster.small_rounds = random.percent(30);
 }
 
 }  // namespace

@@ -120,6 +120,7 @@ const char* name_of(Sometimes condition) {
       "transfer timed out",
       "transfer refused",
       "change based on an old one",
+      "rounds overlapped",
   };
   static_assert(kNames.back() != nullptr, "one name for each");
   return at(kNames, condition);

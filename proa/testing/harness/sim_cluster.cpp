@@ -299,13 +299,14 @@ void SimCluster::launch(std::size_t server, std::optional<std::uint64_t> crash_a
   CoreProbe::Hooks hooks{
       .stepped = [this] { notice_leader(); },
       .held = [this, server](const driver::ResourceUse& held) { check_limits(server, held); }};
-  auto raft = create_raft({.config = std::move(config),
-                           .fsm = std::make_shared<CheckedFsm>(process.fsm, invariants_, server),
-                           .logs = process.logs,
-                           .stable = process.stable,
-                           .snapshots = process.snapshots,
-                           .transport = process.transport},
-                          std::make_shared<CoreProbe>(invariants_, server, std::move(hooks)));
+  auto raft = create_raft(
+      {.config = std::move(config),
+       .fsm = std::make_shared<CheckedFsm>(process.fsm, invariants_, server),
+       .logs = process.logs,
+       .stable = process.stable,
+       .snapshots = process.snapshots,
+       .transport = process.transport},
+      std::make_shared<CoreProbe>(invariants_, server, std::move(hooks), options_.small_rounds));
   if (process.runtime->ended()) {
     ++counters_.crashes_during_recovery;
   } else if (!raft) {
@@ -403,6 +404,7 @@ void SimCluster::check_limits(std::size_t server, const driver::ResourceUse& hel
   if (const auto beyond = beyond_limits(held, options_.config, basis)) {
     invariants_->violated("bounded resources: " + servers_[server].id.value + " holds " + *beyond);
   }
+  if (held.open_rounds > 1) invariants_->coverage().happened(Sometimes::rounds_overlapped);
   if (++machine.limit_checks % kChecksPerDiskCheck != 0) return;
   if (invariants_->shadow(server).corrupted) machine.limits.allow_more_snapshots();
   if (const auto beyond = machine.limits.check(kept_on(*machine.disk), basis)) {

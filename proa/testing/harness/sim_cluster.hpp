@@ -82,6 +82,9 @@ struct SimClusterOptions {
   SimCluster* beside = nullptr;
   std::string hosts = "s";  ///< begins the addresses: s1:7000. Ids always begin with s
   std::function<void(std::size_t server, Config& config)> adjust_config = {};  ///< of one server
+  /// A leader handles a few commands as it otherwise handles megabytes: it overlaps rounds, limits
+  /// their size, and writes them while it sends.
+  bool small_rounds = false;
 };
 
 /// How a process ends.

@@ -16,9 +16,17 @@ class CoreProbe final : public driver::Probe {
     Fn<void()> stepped = {};
     Fn<void(const driver::ResourceUse&)> held = {};
   };
-  CoreProbe(std::shared_ptr<Invariants> invariants, std::size_t server, Hooks hooks)
-      : invariants_(std::move(invariants)), server_(server), hooks_(std::move(hooks)) {}
+  CoreProbe(std::shared_ptr<Invariants> invariants, std::size_t server, Hooks hooks,
+            bool small_rounds)
+      : invariants_(std::move(invariants)),
+        server_(server),
+        hooks_(std::move(hooks)),
+        small_rounds_(small_rounds) {}
 
+  driver::RoundSizes round_sizes() const override {
+    if (!small_rounds_) return {};
+    return {.split_commands = 2, .round_bytes = 16 << 10, .large_write_bytes = 512};
+  }
   void taken(const core::Effects&, const core::View& view) override {
     Invariants::CoreState state{
         .leads = view.role == core::Role::leader,
@@ -55,6 +63,7 @@ class CoreProbe final : public driver::Probe {
   std::shared_ptr<Invariants> invariants_;
   std::size_t server_;
   Hooks hooks_;
+  bool small_rounds_;           ///< SimClusterOptions::small_rounds
   std::uint64_t revision_ = 0;  ///< of the configurations that were reported last
 };
 

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstddef>
+
+namespace proa::driver {
+
+/// The sizes at which a leader changes how it handles rounds. Only the simulator has other values
+/// (Probe::round_sizes).
+struct RoundSizes {
+  /// So many commands must be open at once before the leader tries to split rounds.
+  std::size_t split_commands = 512;
+  /// A round ends with the proposal that reaches this size. The log cache drops whole rounds, so it
+  /// must have room for several, or the leader reads what it has just written for its followers.
+  /// A round should also fit into NetOptions::window_bytes, or it takes two round trips.
+  std::size_t round_bytes = std::size_t{3} << 20;
+  /// From this size on, another thread writes a leader's entries while the loop sends them. For a
+  /// smaller write, waking that thread and sharing the entries with it costs more than it gains.
+  std::size_t large_write_bytes = std::size_t{128} << 10;
+};
+
+}  // namespace proa::driver
