@@ -69,6 +69,9 @@ void Restorer::restore(std::size_t at) {
 void Restorer::ended(const Appended& state, const Result<void>& result) {
   at_.reset();
   if (result) {
+    if (cluster_.invariants().restore_under_way()) {
+      cluster_.invariants().violated("acknowledged: a restore, before a majority has its state");
+    }
     ++counters_.restored;
     oracle_.knows(state.count);
     return nemesis_.resume();

@@ -28,7 +28,8 @@ class AfterSet final : public StableStore {
   std::span<const KeyValue> values_;
 };
 
-Result<ShadowLog> read_end(const LogStore& store, const EntriesSummary& summary) {
+Result<ShadowLog> read_end(const LogStore& store, const EntriesSummary& summary,
+                           bool is_corrupted) {
   const IndexRange range = summary.entries;
   ShadowLog log;
   const LogIndex begin{range.last.value - std::min(range.size(), kEntriesCompared)};
@@ -36,7 +37,7 @@ Result<ShadowLog> read_end(const LogStore& store, const EntriesSummary& summary)
   while (log.last() < range.last) {
     const Result<EntryView> part =
         store.read({.first = next(log.last()), .last = range.last}, kReadBytes);
-    if (!part && part.error().code == Errc::corrupt) {
+    if (!part && is_corrupted && part.error().code == Errc::corrupt) {
       // The server must detect it when it reads this part.
       log.restart_after({.term = summary.term_starts.back().term, .index = range.last});
       return log;
@@ -51,7 +52,8 @@ Result<ShadowLog> read_end(const LogStore& store, const EntriesSummary& summary)
 
 Result<LogSummary> CheckedLogStore::open() {
   PROA_TRY(LogSummary summary, inner_->open());
-  PROA_TRY(const ShadowLog end, read_end(*inner_, summary.log));
+  PROA_TRY(const ShadowLog end,
+           read_end(*inner_, summary.log, invariants_->shadow(server_).corrupted));
   invariants_->log_opened(server_, summary.log.entries, end);
   return summary;
 }

@@ -141,6 +141,7 @@ void DiskFaults::make_corruption(DiskTrouble trouble, std::size_t server) {
   const std::vector<DiskPlace> from = at_rest(from_kind, server);
   if (onto.empty() || (is_astray && from.empty())) return;
   SimDisk& disk = cluster_.disk(server);
+  corruptions_[server].has_older |= disk.is_damaged();
   disk.forget_damage();  // in a snapshot that a newer one has replaced
   const DiskPlace& place = onto[onto_number % onto.size()];
   const bool is_made = is_astray  ? misdirect(disk, place, from[from_number % from.size()], random_)
@@ -150,7 +151,8 @@ void DiskFaults::make_corruption(DiskTrouble trouble, std::size_t server) {
   ++counters_.made[static_cast<std::size_t>(trouble)];
   cluster_.tell(Happening::fault, server, "in " + place.path);
   cluster_.invariants().disk_corrupted(server);
-  corruptions_[server] = {.made = true};
+  corruptions_[server] = {
+      .made = true, .may_be_read = true, .has_older = corruptions_[server].has_older};
   if (kind == DiskTrouble::corrupt_snapshot) {
     corruptions_[server].snapshot = cluster_.invariants().shadow(server).snapshot.index;
   }
@@ -189,7 +191,9 @@ void DiskFaults::find_overwritten() {
 
 void DiskFaults::started(std::size_t server) {
   Corruption& corruption = corruptions_[server];
-  if (!corruption.made || corruption.gone || cluster_.disk(server).is_damaged()) return;
+  if (cluster_.disk(server).is_damaged()) return;
+  corruption.may_be_read = corruption.has_older;
+  if (!corruption.made || corruption.gone) return;
   corruption.gone = true;
   ++counters_.rot_mended_at_start;
 }
@@ -249,7 +253,7 @@ void DiskFaults::operation_failed(std::size_t server, DiskFault::Kind kind) {
 /// Whether a disk fault explains why the node stopped. The last failure of its process counts: a
 /// node survives a failed operation only if it belongs to a snapshot, a footer or a spare segment.
 bool DiskFaults::count_stop(std::size_t server, const Error& why) {
-  if (why.code == Errc::corrupt && corruptions_[server].made) {
+  if (why.code == Errc::corrupt && corruptions_[server].may_be_read) {
     corruptions_[server].found = true;
     cluster_.invariants().corruption_found(server);
     return true;

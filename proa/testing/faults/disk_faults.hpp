@@ -106,6 +106,8 @@ class DiskFaults final : public PeriodicInjector {
     bool gone = false;                      ///< overwritten or repaired
     bool found = false;                     ///< detected by the server
     std::optional<LogIndex> snapshot = {};  ///< the corrupted one; a newer snapshot replaces it
+    bool may_be_read = false;  ///< the disk has damage, or had it since the process started
+    bool has_older = false;    ///< a corrupted snapshot may still lie beside the newer ones
   };
   std::vector<Corruption> corruptions_;  ///< by server
 };
