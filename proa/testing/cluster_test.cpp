@@ -241,6 +241,24 @@ TEST(Cluster, FindsNothingInAStateThatDependsOnTheConfigurations) {
   EXPECT_EQ(found_by<KeepsMembers>(Preset::everything, 10), "");
 }
 
+/// Keeps the highest index that it has seen, also in a restore. Only an earlier state shows that.
+struct KeepsItsState : Text {
+  void apply(std::span<const Committed> batch, Responses&) override {
+    text = std::to_string(1'000'000 + batch.back().index.value);
+  }
+  Result<void> restore(ByteSource& source) override {
+    const std::string before = text;
+    PROA_TRY(Text::restore(source));
+    text = std::max(text, before);
+    return {};
+  }
+};
+
+TEST(Cluster, FindsARestoreThatKeepsTheOldState) {
+  EXPECT_NE(found_by<KeepsItsState>(Preset::calm, 3).find("does not replace the whole state"),
+            std::string::npos);
+}
+
 struct NeedsTheIndex : Text {
   Result<void> restore(ByteSource&) override { return fail(Errc::corrupt, "without an index"); }
   Result<void> restore(ByteSource& source, LogIndex) override { return Text::restore(source); }

@@ -88,6 +88,26 @@ void Replicas::compare_snapshot(std::size_t server, LogIndex after, ByteView sna
   if (!state || !known_.contains(after)) return;
   check(after, *state, "a new state machine, which restored a snapshot of " + name_of(server),
         after);
+  if (first_snapshot_) return check_replaces(*fresh, next(after));
+  first_snapshot_ = text_of(snapshot);
+}
+
+/// As Raft::restore does with a backup: an earlier state gets a later index.
+void Replicas::check_replaces(Fsm& used, LogIndex last) {
+  const std::shared_ptr<Fsm> fresh = workload_.make_fsm();
+  for (Fsm* fsm : {&used, fresh.get()}) {
+    const auto restored = restore_from(*fsm, view_of(*first_snapshot_), last);
+    if (restored) continue;
+    return violated_("snapshots: an earlier one cannot be restored: " +
+                     to_string(restored.error()));
+  }
+  const std::optional<std::string> state = state_of(used);
+  const std::optional<std::string> wanted = state_of(*fresh);
+  if (!state || !wanted || *state == *wanted) return;
+  violated_(
+      "replicas differ: Fsm::restore does not replace the whole state; after the same snapshot\n"
+      "  a state machine that had a later state has another state than\n  a new one; " +
+      difference(*state, *wanted));
 }
 
 void Replicas::remember(LogIndex after, std::string state, std::string who) {

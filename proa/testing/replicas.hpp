@@ -28,7 +28,8 @@ class Replicas {
   bool is_checkpoint(LogIndex index) const { return index.value % every_ == 0; }
   /// `how` says what the server has just done, for the report.
   void compare(std::size_t server, LogIndex after, Fsm& fsm, const std::string& how);
-  /// Restores a snapshot into a new state machine, and compares that one.
+  /// Restores a snapshot into a new state machine, and compares that one. Then that one restores
+  /// the first snapshot of the run, which must replace its state.
   void compare_snapshot(std::size_t server, LogIndex after, ByteView snapshot);
 
   /// A state may also depend on the configurations.
@@ -54,6 +55,7 @@ class Replicas {
 
   std::optional<std::string> state_of(Fsm& fsm);
   void check(LogIndex after, const std::string& state, const std::string& who, LogIndex agreed);
+  void check_replaces(Fsm& used, LogIndex last);
   void remember(LogIndex after, std::string state, std::string who);
 
   Workload& workload_;
@@ -63,6 +65,7 @@ class Replicas {
   std::map<LogIndex, Known> known_;
   std::set<LogIndex> configurations_;
   std::vector<LogIndex> agreed_;  ///< by server: the last index with an equal state
+  std::optional<std::string> first_snapshot_;
   std::size_t bytes_kept_ = 0;
   LogIndex forgotten_up_to_ = {};
   std::uint64_t compared_ = 0;
