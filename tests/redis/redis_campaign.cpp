@@ -39,6 +39,7 @@ constexpr Duration kPatience = 12s;  ///< time that a client waits for a reply
 constexpr std::size_t kPipelineMax = 8;
 constexpr Duration kGapMax = 10ms;  ///< between the requests of a pipeline
 constexpr Duration kFaultEvery = 1500ms;
+constexpr Duration kLongCutMin = 5s;  ///< longer than a request waits for a leader
 constexpr Duration kClockStepEvery = 10s;
 constexpr Duration kClockAheadMax = 3s;  ///< of simulated time, or behind it
 constexpr Duration kWatchMax = 300ms;    ///< between WATCH and the transaction
@@ -101,6 +102,9 @@ class Campaign {
   }
 
   CampaignReport run() {
+    cluster_.on_death([this](std::size_t, const Error& why) {
+      cluster_.invariants().violated("a node stops for a reason: " + to_string(why));
+    });
     cluster_.bootstrap_and_start();
     for (std::size_t i = 0; i < kClients; ++i)
       think(i);
@@ -277,15 +281,11 @@ class Campaign {
     const RequestResult result =
         (expires ? expiring_ : history_).add(std::move(operation), reply, now());
     if (sets_deadline && result == RequestResult::done) ++tally_.deadlines;
+    if (result != RequestResult::done) last_failure_ = reply ? reply->text : "no answer";
     if (kind == Operation::Kind::read) {
-      if (result == RequestResult::done) {
-        ++tally_.reads;
-        if (expires && (reply->type == resp::ReplyType::nil || reply->text == "0")) {
-          ++tally_.expired;
-        }
-      } else {
-        last_failure_ = reply ? reply->text : "no answer";
-      }
+      if (result != RequestResult::done) return;
+      ++tally_.reads;
+      if (expires && (reply->type == resp::ReplyType::nil || reply->text == "0")) ++tally_.expired;
     } else if (result == RequestResult::not_executed) {
       ++tally_.refused;
     } else if (result == RequestResult::done) {
@@ -319,7 +319,11 @@ class Campaign {
       cluster_.cut(victim, other, mode);
       if (both_ways) cluster_.cut(other, victim, mode);
     }
-    cluster_.scheduler().after(up_to(3s), kTag, [this] { cluster_.heal_links(); });
+    const Duration lasts = random_.percent(15) ? kLongCutMin + up_to(3s) : up_to(3s);
+    if (lasts >= kLongCutMin) cut_until_ = std::max(cut_until_, now() + lasts);
+    cluster_.scheduler().after(lasts, kTag, [this] {
+      if (cut_until_ <= now()) cluster_.heal_links();
+    });
   }
 
   /// It may fail, and does on a follower. Clients must get right answers in any case.
@@ -354,7 +358,7 @@ class Campaign {
 
   // ---- The end ----
 
-  /// Ends all faults and the load, starts all servers, reads each key through each server, and
+  /// Ends all faults and the load, starts all servers, writes and reads through each server, and
   /// compares the servers.
   bool settle() {
     is_settling_ = true;
@@ -369,8 +373,12 @@ class Campaign {
     if (!cluster_.run_for(kSettle)) return false;
     for (std::size_t server = 0; server < kServers; ++server) {
       for (std::size_t key = 0; key < kKeys; ++key) {
-        if (!read_after_faults(server, key)) return false;
+        if (!is_served(server, read_of(name_of(key)))) return false;
       }
+      const std::string value = "v" + std::to_string(++values_);
+      const Operation write{.kind = Operation::Kind::write, .key = name_of(0), .input = value};
+      if (!is_served(server, {.words = {"SET", write.key, value}, .operation = write}))
+        return false;
     }
     return compare_servers();
   }
@@ -397,15 +405,16 @@ class Campaign {
     return true;
   }
 
-  bool read_after_faults(std::size_t server, std::size_t key) {
-    const std::uint64_t before = tally_.reads;
-    ask(0, server, {read_of(name_of(key))});
+  bool is_served(std::size_t server, const Request& request) {
+    const std::uint64_t before = tally_.reads + tally_.writes;
+    ask(0, server, {request});
     while (clients_[0]->busy()) {
       if (!cluster_.step()) return false;
     }
-    if (tally_.reads > before) return true;
+    if (tally_.reads + tally_.writes > before) return true;
     cluster_.invariants().violated("without faults, server s" + std::to_string(server + 1) +
-                                   " does not answer a read: " + last_failure_);
+                                   " does not serve " + request.words.front() + ": " +
+                                   last_failure_);
     return false;
   }
 
@@ -419,7 +428,8 @@ class Campaign {
   std::map<std::string, Duration> lifetimes_;  ///< by the name of the deadline
   std::uint64_t values_ = 0;
   CampaignTally tally_ = {};
-  std::string last_failure_ = {};  ///< of a read
+  std::string last_failure_ = {};
+  Instant cut_until_ = {};  ///< the end of a long cut
   bool is_settling_ = false;
 };
 

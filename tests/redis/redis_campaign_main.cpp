@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -8,14 +9,15 @@
 #include "tests/mutants/mutant.hpp"
 #include "tests/redis/redis_campaign.hpp"
 
-//     redis_campaign [--seeds N] [--first SEED] [--twice] [--mutant NAME] [--history FILE]
-//
 // Runs the campaign of redis_campaign.hpp over consecutive seeds and prints its counters. --twice
 // runs each seed a second time and compares the traces. --mutant turns a known bug on, in a build
 // that has them. --history writes the requests and replies of the last seed to a file. Exits with 1
-// at the first violation.
+// at the first violation, or if the campaign was too quiet.
 
 namespace {
+
+constexpr const char* kUsage =
+    "redis_campaign [--seeds N] [--first SEED] [--twice] [--mutant NAME] [--history FILE]";
 
 std::uint64_t running_seed = 0;
 std::string chosen_mutant;
@@ -49,6 +51,12 @@ void print(const proa::redis::CampaignTally& tally) {
       number(tally.expired), number(tally.clock_steps), number(tally.watched));
 }
 
+/// So many seeds must reach each of these events; otherwise their checks have not run.
+bool is_too_quiet(const proa::redis::CampaignTally& tally) {
+  return tally.seeds >= 40 && std::min({tally.refused, tally.unknown_told, tally.watched,
+                                        tally.expired, tally.snapshots_restored}) == 0;
+}
+
 void keep(const std::vector<proa::testing::Operation>& history, const std::string& path) {
   const auto kept = proa::testing::save_text(path, proa::testing::to_text(history));
   if (!kept) std::fprintf(stderr, "redis_campaign: %s\n", kept.error().detail.c_str());
@@ -63,18 +71,26 @@ int main(int argc, char** argv) {
   std::string history_path;
   for (int i = 1; i < argc; ++i) {
     const std::string_view argument = argv[i];
-    if (argument == "--twice") twice = true;
-    if (argument == "--seeds" && i + 1 < argc) seeds = std::strtoull(argv[++i], nullptr, 10);
-    if (argument == "--mutant" && i + 1 < argc) {
+    if (argument == "--twice") {
+      twice = true;
+    } else if (argument == "--seeds" && i + 1 < argc) {
+      seeds = std::strtoull(argv[++i], nullptr, 10);
+    } else if (argument == "--first" && i + 1 < argc) {
+      first = std::strtoull(argv[++i], nullptr, 10);
+    } else if (argument == "--history" && i + 1 < argc) {
+      history_path = argv[++i];
+    } else if (argument == "--mutant" && i + 1 < argc) {
       chosen_mutant = argv[++i];
       if (!proa::choose_mutant(chosen_mutant)) {
         std::fprintf(stderr,
                      "redis_campaign: this build has no known bugs, see tests/mutants/README.md\n");
         return 2;
       }
+    } else {
+      std::fprintf(stderr, "redis_campaign: %s is unknown or has no value\nusage: %s\n", argv[i],
+                   kUsage);
+      return 2;
     }
-    if (argument == "--history" && i + 1 < argc) history_path = argv[++i];
-    if (argument == "--first" && i + 1 < argc) first = std::strtoull(argv[++i], nullptr, 10);
   }
   proa::set_assert_hook([](const char* condition, const char* file, int line) {
     std::printf("%s:%d: assertion %s\n", file, line, condition);
@@ -93,5 +109,7 @@ int main(int argc, char** argv) {
     all.add(report.tally);
   }
   print(all);
-  return 0;
+  if (!is_too_quiet(all)) return 0;
+  std::printf("too quiet: some events never happened\n");
+  return 1;
 }
