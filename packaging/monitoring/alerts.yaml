@@ -49,8 +49,17 @@ groups:
           summary: "{{ $labels.instance }} needs {{ $value | humanizeDuration }} to sync its log"
           description: Check the disk and what else uses it.
 
+      - alert: ProaDiskFull
+        expr: proa_log_full == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full"
+          description: A leader refuses all writes, and a follower stops soon. Free 128 MiB, or transfer the leadership.
+
+      # Prometheus scrapes the servers at different moments, so the commit index must be the older value.
       - alert: ProaServerLags
-        expr: max by (job) (proa_commit_index) - on (job) group_right () proa_applied_index > 100000
+        expr: max by (job) (proa_commit_index offset 2m) - on (job) group_right () proa_applied_index > 100000
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -66,7 +75,7 @@ groups:
           description: Its disk or its state machine may hang. Do not stop another server.
 
       - alert: ProaNothingCommitted
-        expr: proa_last_index - proa_commit_index > 0 and proa_leads == 1 and changes(proa_commit_index[1m]) == 0
+        expr: proa_last_index - proa_commit_index > 0 and proa_leads == 1 and proa_commit_index == proa_commit_index offset 1m
         for: 30s
         labels: {severity: critical}
         annotations:

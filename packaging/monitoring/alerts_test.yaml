@@ -51,7 +51,7 @@ tests:
       - {series: 'proa_applied_index{job="proa", instance="n1"}', values: 500000x40}
       - {series: 'proa_applied_index{job="proa", instance="n2"}', values: 300000x40}
     alert_rule_test:
-      - eval_time: 6m
+      - eval_time: 8m
         alertname: ProaServerLags
         exp_alerts:
           - exp_labels: {job: proa, instance: n2, severity: warning}
@@ -84,6 +84,28 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 60m
         exp_samples: [{labels: '{alertname="ProaNothingCommitted"}', value: 1}]
+
+  - name: A busy cluster raises no alert if it is scraped once a minute, and n2 half a minute before n1
+    interval: 1m
+    input_series:
+      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1x10}
+      - {series: 'proa_last_index{job="proa", instance="n1"}', values: 1000016+2000000x10}
+      - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 1000000+2000000x10}
+      - {series: 'proa_applied_index{job="proa", instance="n2"}', values: 0+2000000x10}
+    promql_expr_test:
+      - expr: max_over_time(ALERTS{alertstate="firing"}[8m])
+        eval_time: 8m
+        exp_samples: []
+
+  - name: A disk is full
+    interval: 15s
+    input_series:
+      - {series: 'proa_log_full{job="proa", instance="n1"}', values: 0 1x10}
+      - {series: 'proa_log_full{job="proa", instance="n2"}', values: 0x11}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{alertname="ProaDiskFull"}', value: 1}]
 
   - name: One write after a long pause is no fault
     interval: 15s

@@ -131,6 +131,8 @@ inline constexpr MetricInfo kSyncTime{"proa.log.sync_seconds", time,
 inline constexpr MetricInfo kLogWritten{"proa.log.written_bytes_total", counter,
                                         "Bytes of entries, before the log shortens them"};
 inline constexpr MetricInfo kLogBytes{"proa.log.bytes", gauge, "Size of the log on disk"};
+inline constexpr MetricInfo kLogFull{"proa.log.full", gauge,
+                                     "1: the disk is so full that a leader refuses commands"};
 inline constexpr MetricInfo kSnapshotBytes{"proa.snapshot.bytes", gauge,
                                            "Size of the state in the newest snapshot"};
 inline constexpr MetricInfo kLeads{"proa.leads", gauge, "1: this server is the leader"};
@@ -190,6 +192,7 @@ inline constexpr std::array kMetrics{
     metric::kSyncTime,
     metric::kLogWritten,
     metric::kLogBytes,
+    metric::kLogFull,
     metric::kSnapshotBytes,
     metric::kLeads,
     metric::kKnowsLeader,

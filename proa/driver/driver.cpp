@@ -236,7 +236,9 @@ void Driver::measure_turn() {
   state_metrics_.on_turn_end(view_, applier_.applied());
   load_metrics_.on_fsm_work(applier_.take_work_time() + queries_.take_work_time());
   load_metrics_.on_turn_end(now, turn_requested_);
-  if (!load_metrics_.report_if_due(now, parts_.runtime->busy_time()) || !core_.leads()) return;
+  if (!load_metrics_.report_if_due(now, parts_.runtime->busy_time())) return;
+  parts_.config.metrics->set_gauge(metric::kLogFull, parts_.logs->is_full() ? 1 : 0);
+  if (!core_.leads()) return;
   const std::optional<Duration> silence = links_.longest_silence(
       view_.latest_configuration.configuration, parts_.config.leader_lease_timeout);
   if (silence) parts_.config.metrics->add_time(metric::kLastContact, *silence);

@@ -135,6 +135,14 @@ TEST_F(Measured, LoadIsAllWorkOfTheLoopIfTheRuntimeMeasuresIt) {
   EXPECT_EQ(metrics->last("raft.thread.main.saturation"), 0.25);
 }
 
+TEST_F(DriverOfAServer, ReportsAFullDiskWithoutAProposal) {
+  for (const bool is_full : {true, false}) {
+    logs->disk_is_full = is_full;
+    run_for(3 * LoadMetrics::kPeriod);
+    EXPECT_EQ(metrics->last("proa.log.full"), is_full ? 1 : 0);
+  }
+}
+
 TEST_F(DriverOfAServer, ReportsARoundAsOneWhateverItsSize) {
   become_leader();
   metrics->forget();

@@ -26,7 +26,8 @@ PROMQL = {"by", "on", "group_right", "group_left", "and", "or", "unless", "witho
 
 def metrics_in(expression):
     """The names of the metrics in a PromQL expression."""
-    for inside in (r'"[^"]*"', r"\{[^{}]*\}", r"\[[^\]]*\]", r"\b(by|on|without|ignoring)\s*\([^)]*\)"):
+    for inside in (r'"[^"]*"', r"\{[^{}]*\}", r"\[[^\]]*\]", r"offset \w+",
+                   r"\b(by|on|without|ignoring)\s*\([^)]*\)"):
         expression = re.sub(inside, " ", expression)
     names = re.findall(r"[A-Za-z_][\w:]*(?!\w*\s*\()", expression)
     return {name for name in names if name not in PROMQL}
