@@ -3,12 +3,18 @@
 // JSON. go_server.go is the other side. Start this program with --join and call AddNonvoter with
 // its name and address on the Go leader, then AddVoter when it has caught up.
 //
-//   KEY=VALUE   sets a value, if this server leads
+//   KEY=VALUE   sets a value, if this server leads and the line is UTF-8
 //   KEY         prints it
 #include <algorithm>
 #include <boost/json.hpp>
 #include <iostream>
 #include <proa/raft.hpp>
+
+/// JSON holds only UTF-8: no server could restore a snapshot with other bytes.
+bool is_utf8(std::string_view text) {
+  boost::system::error_code wrong;
+  return boost::json::parse(boost::json::serialize(text), wrong).is_string();
+}
 
 class Table : public proa::Fsm {
  public:
@@ -16,7 +22,7 @@ class Table : public proa::Fsm {
     for (const proa::Committed& entry : batch) {
       const std::string_view command = proa::text_of(entry.command);
       const std::size_t equals = command.find('=');
-      if (equals != std::string_view::npos)
+      if (equals != std::string_view::npos && is_utf8(command))
         values_[command.substr(0, equals)] = command.substr(equals + 1);
     }
   }
@@ -65,6 +71,8 @@ int main(int argc, char** argv) {
       const auto value =
           (*raft)->read(proa::ReadLevel::stale, [table, line] { return table->get(line); }).get();
       std::cout << (value ? *value : proa::to_string(value.error())) << std::endl;
+    } else if (!is_utf8(line)) {
+      std::cout << "the line is not UTF-8" << std::endl;
     } else {
       const auto set = (*raft)->apply(proa::bytes_of(line)).within(std::chrono::seconds{5}).get();
       std::cout << (set ? "ok" : proa::to_string(set.error())) << std::endl;

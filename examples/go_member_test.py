@@ -52,9 +52,11 @@ class GoMember(Case):
         self.assertEqual(go.ask("snapshot"), "ok")
         for name in NAMES[1:]:
             self.join(name, addresses[name])
+        self.assertEqual(go.ask("colour=caf\udce9"), "ok")  # a byte that no snapshot can hold
         self.assertEqual(go.ask("shape=a = b"), "ok")
         for name in NAMES[1:]:
             self.servers[name].ask_until("shape", lambda answer: answer == "a = b")
+        self.assertEqual({server.ask("colour") for server in self.servers.values()}, {"blue"})
         self.assertIn(addresses["n1"], self.servers["n2"].ask("colour=red"))
 
         self.servers.pop("n1").kill()

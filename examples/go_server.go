@@ -1,7 +1,7 @@
 // The hashicorp/raft side of go_member.cpp: a cluster of one Go server, in memory, with keys and
 // values. It reads its standard input and answers each line:
 //
-//	KEY=VALUE            sets a value
+//	KEY=VALUE            sets a value; one that is not UTF-8 is ignored
 //	KEY                  prints it
 //	add ID ADDRESS       adds a server, which has no vote yet
 //	promote ID ADDRESS   gives it a vote; before it has caught up, the cluster could lose its leader
@@ -11,12 +11,14 @@ package main
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -33,7 +35,7 @@ type table struct {
 func (t *table) Apply(entry *raft.Log) any {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if key, value, ok := strings.Cut(string(entry.Data), "="); ok {
+	if key, value, ok := strings.Cut(string(entry.Data), "="); ok && utf8.Valid(entry.Data) {
 		t.values[key] = value
 	}
 	return nil
@@ -62,7 +64,7 @@ type snapshot []byte
 
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	if _, err := sink.Write(s); err != nil {
-		return sink.Cancel()
+		return errors.Join(err, sink.Cancel())
 	}
 	return sink.Close()
 }

@@ -9,12 +9,14 @@
 #include <proa/raft.hpp>
 
 /// A command is a number of pieces to add. If they are not there or do not fit, it does nothing.
+/// The response is a text: the caller must learn whether it got the pieces.
 struct Inventory : proa::ValueFsm<std::int64_t> {
   static constexpr std::int64_t kPiecesMax = 1'000'000;
   std::any apply_one(std::int64_t& pieces, const proa::Committed& entry) override {
     const std::int64_t change = proa::as_int64(entry.command).value_or(0);
-    if (-pieces <= change && change <= kPiecesMax - pieces) pieces += change;
-    return pieces;
+    if (change < -pieces || kPiecesMax - pieces < change)
+      return "refused: " + std::to_string(pieces) + " are in stock";
+    return std::to_string(pieces += change);
   }
 };
 
@@ -39,7 +41,7 @@ int main(int argc, char** argv) {
     if (!left) {
       std::cout << proa::to_string(left.error()) << std::endl;
     } else {
-      std::cout << std::any_cast<std::int64_t>(left->response) << std::endl;
+      std::cout << std::any_cast<std::string>(left->response) << std::endl;
     }
   }
 }

@@ -19,7 +19,7 @@ PROGRAM, PROA = (str(pathlib.Path(path).resolve()) for path in sys.argv[1:3])
 def change(server: Server, pieces: int) -> str:
     """What is left. Repeats a change only if it did not happen: the leader may just have changed."""
     before = server.ask_until(0, str.isdigit)
-    while not (left := server.ask(pieces)).isdigit():
+    while not (left := server.ask(pieces)).isdigit() and not left.startswith("refused: "):
         left = server.ask_until(0, str.isdigit)
         if left != before:
             break
@@ -38,7 +38,7 @@ class Inventory(Case):
             self.servers[name] = Server(PROGRAM, [address, *self.arguments(name, addresses), *certificates])
         n1, n2, n3 = (self.servers[name] for name in NAMES)
         left = [change(n1, 10), change(n2, -3), change(n3, -8), change(n1, 1000000), change(n2, -7)]
-        self.assertEqual(left, ["10", "7", "7", "7", "0"])
+        self.assertEqual(left, ["10", "7", "refused: 7 are in stock", "refused: 7 are in stock", "0"])
         leaders = 0
         for address in http:
             with urllib.request.urlopen(f"http://{address}/metrics") as reply:

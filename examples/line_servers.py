@@ -27,7 +27,7 @@ class Server:
 
     def __init__(self, program: str, arguments: Sequence[str]) -> None:
         self.process = subprocess.Popen([program, *arguments], stdin=subprocess.PIPE,
-                                        stdout=subprocess.PIPE, text=True)
+                                        stdout=subprocess.PIPE, encoding="utf-8", errors="surrogateescape")
         assert self.process.stdin is not None and self.process.stdout is not None
         self.input, self.output = self.process.stdin, self.process.stdout
 

@@ -1,20 +1,23 @@
 // A lock service on three servers. Each of them takes commands from its standard input and prints
 // the answers. It shows a state machine with a snapshot format of its own, time that is equal on
 // all servers, and followers that send commands to the leader. Every command may be repeated, so a
-// client that does not know the outcome asks again.
+// client that does not know the outcome asks again. A lock ends early if the clock of a leader
+// jumps ahead, so the resource must check the token.
 //
 //   lock NAME OWNER SECONDS   takes a free lock, or keeps one's own for longer
-//   unlock NAME OWNER
+//   unlock NAME OWNER TOKEN   without the token, a delayed unlock could free a later lock
 //   snapshot                  stores one now; Proa also does so by itself
+#include <algorithm>
 #include <iostream>
 #include <map>
 #include <proa/raft.hpp>
 #include <sstream>
+#include <utility>
 
 struct Lock {
   std::string owner = {};
   std::uint64_t token = 0;  ///< grows with each owner: a resource refuses those with an older one
-  std::int64_t ends = 0;    ///< in seconds since 1970
+  std::int64_t ends = 0;    ///< its last second, since 1970
 };
 
 class LockService : public proa::Fsm {
@@ -70,25 +73,28 @@ class LockService : public proa::Fsm {
     std::string action;
     std::string name;
     std::string owner;
-    std::int64_t seconds = 0;
-    words >> action >> name >> owner >> seconds;
-    const bool locks = action == "lock" && seconds >= 1 && seconds <= 86400;
+    std::int64_t number = 0;  // seconds or token
+    words >> action >> name >> owner >> number;
+    const bool locks = action == "lock" && number >= 1 && number <= 86400;
     if (owner.empty() || (!locks && action != "unlock"))
-      return "write: lock NAME OWNER SECONDS (1 to 86400), or unlock NAME OWNER";
+      return "write: lock NAME OWNER SECONDS (1 to 86400), or unlock NAME OWNER TOKEN";
 
     // The leader's time, which the entry brings to each server. A clock read here would differ.
     const std::int64_t now = entry.appended_at.unix_seconds;
-    std::erase_if(locks_, [now](const auto& one) { return one.second.ends <= now; });
+    std::erase_if(locks_, [now](const auto& one) { return one.second.ends < now; });
     const auto found = locks_.find(name);
     if (found != locks_.end() && found->second.owner != owner)
       return name + " belongs to " + found->second.owner;
     if (!locks) {
+      if (found != locks_.end() && number != 0 && std::cmp_not_equal(number, found->second.token))
+        return name + " has another token";
       locks_.erase(name);
       return name + " is free";
     }
-    const std::uint64_t token = found == locks_.end() ? entry.index.value : found->second.token;
-    locks_[name] = {.owner = owner, .token = token, .ends = now + seconds};
-    return name + " is locked with token " + std::to_string(token);
+    if (found == locks_.end()) locks_[name] = {.owner = owner, .token = entry.index.value};
+    Lock& lock = locks_[name];
+    lock.ends = std::max(lock.ends, now + number);  // a delayed command must not shorten it
+    return name + " is locked with token " + std::to_string(lock.token);
   }
 
   std::map<std::string, Lock> locks_ = {};

@@ -7,6 +7,7 @@
 import pathlib
 import re
 import sys
+import time
 import unittest
 
 from line_servers import NAMES, Case, free_addresses
@@ -46,8 +47,22 @@ class LockService(Case):
 
     def test_a_lock_that_is_not_renewed_ends(self) -> None:
         self.start_all(free_addresses(3))
+        self.lock("n1", "lock scanner alice 1")  # there is a leader then
+        asked = time.time()
         token = self.lock("n1", "lock printer alice 1")
         self.assertGreater(self.lock("n2", "lock printer bob 3600"), token)
+        self.assertGreaterEqual(time.time() - asked, 1)
+
+    def test_delayed_commands_do_not_end_a_later_lock(self) -> None:
+        self.start(PROGRAM, free_addresses(1), ["n1"])
+        first = self.lock("n1", "lock printer alice 1")
+        self.assertEqual(self.answer("n1", f"unlock printer alice {first}"), "printer is free")
+        self.lock("n1", "lock printer alice 3600")
+        self.assertEqual(self.answer("n1", f"unlock printer alice {first}"), "printer has another token")
+        self.lock("n1", "lock printer alice 1")
+        self.lock("n1", "lock scanner alice 1")
+        self.lock("n1", "lock scanner bob 1")  # that second has passed
+        self.assertEqual(self.answer("n1", "lock printer bob 1"), "printer belongs to alice")
 
     def test_locks_survive_in_snapshots_when_all_servers_restart(self) -> None:
         addresses = free_addresses(3)
