@@ -19,7 +19,6 @@ from servers import WAIT, Client, Cluster, Process  # noqa: E402
 # Ten thousand keys of one kibibyte: the state reaches its size in the first third.
 LOAD = ("-c", "50", "-d", "1024", "-r", "10000", "-t", "set", "-l", "-q")
 PAUSE_SECONDS = 0.4  # of the slow follower, after which it runs for as long
-PAUSES = 3  # between two restarts of the other one
 POLL_SECONDS = 0.01
 Peaks = dict[str, list[float]]  # MiB in each third of the run, by role of the server
 
@@ -75,17 +74,18 @@ def take_snapshots(cluster: Cluster) -> None:
             raise RuntimeError(f"no snapshot of {name}: {done.stderr}")
 
 
-def disturb(cluster: Cluster, slow: str, restarting: Peak) -> None:
+def disturb(cluster: Cluster, slow: str, restarting: Peak, pauses: int) -> None:
     """One follower always runs, so the leader keeps its majority."""
     restarting.restart()
     take_snapshots(cluster)
-    for _ in range(PAUSES):
+    for _ in range(pauses):
         for number in (signal.SIGSTOP, signal.SIGCONT):
             cluster.running[slow].signal(number)
             time.sleep(PAUSE_SECONDS)
 
 
-def measure(program: pathlib.Path, folder: pathlib.Path, seconds: float) -> Peaks:
+def measure(program: pathlib.Path, folder: pathlib.Path, seconds: float, pauses: int) -> Peaks:
+    """`pauses`: of the slow follower, between two restarts of the other one."""
     cluster = Cluster(program, folder)
     load = None
     try:
@@ -102,7 +102,7 @@ def measure(program: pathlib.Path, folder: pathlib.Path, seconds: float) -> Peak
                 peak.begin()
             end = time.monotonic() + seconds / 3
             while time.monotonic() < end:
-                disturb(cluster, slow, servers["restarting follower"])
+                disturb(cluster, slow, servers["restarting follower"], pauses)
                 if load.poll() is not None:
                     raise RuntimeError(f"redis-benchmark ended with status {load.returncode}")
             for role, peak in servers.items():

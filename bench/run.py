@@ -5,9 +5,9 @@
                  [--starts 11] [--seconds 2] [--clients 1 16 256 1024] [--proposers loop thread]
                  [--against OTHER-BIN-FOLDER]
 
-Prints tables and the project's bars, met or missed. The parts are writes, machine, tenfold, loads, tail,
-server, pauses, start, memory, restores, transfer and failover. Programs that are compared run in turn, so
-that other load affects all of them. --quick takes one to two minutes. --docs also writes tables, bars and a
+Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
+tail, server, pauses, start, memory, restores, transfer and failover. Programs that are compared run in turn,
+so that other load affects all of them. --quick takes about a minute. --docs also writes tables, bars and a
 plot to docs/. The second line of options is for writes and machine; --against also measures the programs of
 another build. The exit status is 1 only if a command failed.
 """
@@ -18,6 +18,7 @@ import pathlib
 import sys
 import tempfile
 
+import core_alone
 import failover
 import loads
 import long_log
@@ -86,6 +87,10 @@ def measure_machine(arguments):
             *machine.peer_table(starts)], []
 
 
+def measure_core(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    return core_alone.measure(arguments.binaries / "core_speed", arguments.seconds)
+
+
 def measure_tenfold(arguments):
     with folder_for(arguments, "tenfold") as folder:
         return [tenfold.measure(arguments.binaries, folder, arguments.seconds)], []
@@ -93,7 +98,7 @@ def measure_tenfold(arguments):
 
 def measure_loads(arguments):
     with folder_for(arguments, "loads") as folder:
-        return loads.measure(arguments.binaries, folder, 4 * arguments.seconds,
+        return loads.measure(arguments.binaries, folder, (1 if arguments.quick else 4) * arguments.seconds,
                              compact_bytes=0 if arguments.quick else COMPACT_BYTES)
 
 
@@ -110,7 +115,7 @@ def measure_server(arguments):
     with folder_for(arguments, "server") as folder:
         rates = redis_benchmark.measure(arguments.binaries / "proa", folder,
                                         rounds=1 if arguments.quick else 25,
-                                        share_of_requests=0.5 if arguments.quick else 1)
+                                        share_of_requests=0.25 if arguments.quick else 1)
     return (["Requests a second; every server syncs each write:",
              redis_benchmark.server_table(rates)], redis_benchmark.server_bars(rates))
 
@@ -139,9 +144,10 @@ def measure_start(arguments):
 def measure_memory(arguments):
     if why := memory.missing():
         return [], [memory.memory_bar(None, why)]
-    seconds = 6 if arguments.quick else 600
+    seconds = 3 if arguments.quick else 600
     with folder_for(arguments, "memory") as folder:
-        peaks = memory.measure(arguments.binaries / "proa", folder, seconds)
+        peaks = memory.measure(arguments.binaries / "proa", folder, seconds,
+                               pauses=1 if arguments.quick else 3)
     return ([f"Memory in a run of {seconds} seconds with snapshots, a slow and a restarting follower:",
              memory.memory_table(peaks)], [memory.memory_bar(peaks)])
 
@@ -172,16 +178,16 @@ def measure_failover(arguments):
     return [], [failover.failover_bar(seconds)]
 
 
-PARTS = {"writes": measure_writes, "machine": measure_machine, "tenfold": measure_tenfold,
-         "loads": measure_loads, "tail": measure_tail, "server": measure_server, "pauses": measure_pauses,
-         "start": measure_start, "memory": measure_memory, "restores": measure_restores,
-         "transfer": measure_transfer, "failover": measure_failover}
+PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
+         "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
+         "pauses": measure_pauses, "start": measure_start, "memory": measure_memory,
+         "restores": measure_restores, "transfer": measure_transfer, "failover": measure_failover}
 
 
 def parse_arguments():
     parser = argparse.ArgumentParser()
     parser.add_argument("binaries", type=pathlib.Path)
-    parser.add_argument("--quick", action="store_true", help="everything in one to two minutes")
+    parser.add_argument("--quick", action="store_true", help="everything in about a minute")
     parser.add_argument("--only", nargs="+", choices=PARTS, default=list(PARTS), metavar="PART",
                         help=f"any of: {' '.join(PARTS)}")
     parser.add_argument("--data", default=".", help="a folder on the disk to measure")
