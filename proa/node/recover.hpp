@@ -9,7 +9,7 @@ namespace proa {
 /// it on each remaining server, while that is stopped, with the same configuration. It treats the
 /// whole log as committed and stores its result in a snapshot with `configuration`, which the
 /// server uses when it starts again. `fsm` makes the snapshot and must not be used afterwards.
-/// Servers that are left out cannot come back: the recovered cluster has a new identity.
+/// Never start a server that was left out: docs/recovery.md says which of them are refused.
 /// After an interruption call it again. Blocking. Errors: invalid_config, also if there is no
 /// state; corrupt; unsupported_protocol; io_error.
 Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,

@@ -22,7 +22,8 @@ struct OpenOptions {
   /// Raft::add_voter, add_nonvoter and remove_server change the configuration.
   Configuration cluster = {};
   /// Do not bootstrap; wait until the leader of a running cluster adds this server. `cluster` then
-  /// only provides this server's address.
+  /// only provides this server's address. Set it on founders too after their first start: one that
+  /// bootstraps again after a loss of its data may vote twice, and commands can be lost.
   bool joins = false;
   /// local_id names this server's entry in `cluster`. One logger is enough: `runtime` and `net` use
   /// that of `config`, and the other way round.
