@@ -224,6 +224,12 @@ void Invariants::core_state(std::size_t server, const CoreState& state) {
 void Invariants::commit_advances(ServerShadow& by, LogIndex to, const char* how) {
   if (to <= by.commit) return;
   ++counters_.commits_checked;
+  // The entries before a restored state were unknown if no disk had begun to write them.
+  const bool restores = restoring_ && by.leading && by.led == restoring_->term;
+  for (LogIndex at = next(by.commit); restores && at <= to && at < restoring_->index;
+       at = next(at)) {
+    if (const auto own = facts_at(by, at)) committed_[at.value - 1] = *own;
+  }
   by.commit = to;
   const LogIndex known = last_committed();
   while (last_committed() < to) {

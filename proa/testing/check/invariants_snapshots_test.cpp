@@ -68,6 +68,16 @@ TEST_F(InvariantsOfARestore, ALeaderWithoutItMayReplaceItAsDocumented) {
   EXPECT_EQ(verdict(), "good");
 }
 
+TEST_F(InvariantsOfSnapshots, ALeaderMayCommitEntriesThatItWritesAfterTheSnapshotOfARestore) {
+  invariants.core_state(0, {.leads = true, .term = {1}, .commit = {3}});
+  invariants.restore_asked(0);
+  invariants.snapshot_stored(0, {.last = {.term = {1}, .index = {5}}});
+  for (const std::size_t server : {0U, 1U})
+    write(server, {.entries = entries(4, 1, "d")});
+  invariants.core_state(0, {.leads = true, .term = {1}, .commit = {4}});
+  EXPECT_EQ(verdict(), "good") << *invariants.violation();
+}
+
 TEST_F(InvariantsOfSnapshots, SnapshotsRefuseOtherBytesForTheSameEntries) {
   invariants.snapshot_stored(0, {.last = {.term = {1}, .index = {3}}}, 7);
   invariants.snapshot_stored(1, {.last = {.term = {1}, .index = {3}}}, 7);
