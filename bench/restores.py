@@ -58,6 +58,8 @@ def measure(program: pathlib.Path, folder: pathlib.Path, keys: int, snapshots: i
         for number in range(1, snapshots + 1):
             follower.signal(signal.SIGSTOP)
             write(port, keys, MISSED_WRITES)
+            client("SAVE")  # after a short silence, only the second snapshot removes what the follower needs
+            client("INCR", "missed")
             applied = applied_index(client)
             client("SAVE")
             follower.signal(signal.SIGCONT)
