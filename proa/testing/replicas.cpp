@@ -88,15 +88,15 @@ void Replicas::compare_snapshot(std::size_t server, LogIndex after, ByteView sna
   if (!state || !known_.contains(after)) return;
   check(after, *state, "a new state machine, which restored a snapshot of " + name_of(server),
         after);
-  if (first_snapshot_) return check_replaces(*fresh, next(after));
-  first_snapshot_ = text_of(snapshot);
+  if (earliest_ && earliest_->after < after) return check_replaces(*fresh, next(after));
+  earliest_ = Snapshot{.after = after, .bytes = std::string{text_of(snapshot)}};
 }
 
 /// As Raft::restore does with a backup: an earlier state gets a later index.
 void Replicas::check_replaces(Fsm& used, LogIndex last) {
   const std::shared_ptr<Fsm> fresh = workload_.make_fsm();
   for (Fsm* fsm : {&used, fresh.get()}) {
-    const auto restored = restore_from(*fsm, view_of(*first_snapshot_), last);
+    const auto restored = restore_from(*fsm, view_of(earliest_->bytes), last);
     if (restored) continue;
     return violated_("snapshots: an earlier one cannot be restored: " +
                      to_string(restored.error()));

@@ -29,7 +29,7 @@ class Replicas {
   /// `how` says what the server has just done, for the report.
   void compare(std::size_t server, LogIndex after, Fsm& fsm, const std::string& how);
   /// Restores a snapshot into a new state machine, and compares that one. Then that one restores
-  /// the first snapshot of the run, which must replace its state.
+  /// the earliest snapshot of the run, which must replace its state.
   void compare_snapshot(std::size_t server, LogIndex after, ByteView snapshot);
 
   /// A state may also depend on the configurations.
@@ -53,6 +53,11 @@ class Replicas {
     std::string who = {};
   };
 
+  struct Snapshot {
+    LogIndex after = {};
+    std::string bytes = {};
+  };
+
   std::optional<std::string> state_of(Fsm& fsm);
   void check(LogIndex after, const std::string& state, const std::string& who, LogIndex agreed);
   void check_replaces(Fsm& used, LogIndex last);
@@ -65,7 +70,7 @@ class Replicas {
   std::map<LogIndex, Known> known_;
   std::set<LogIndex> configurations_;
   std::vector<LogIndex> agreed_;  ///< by server: the last index with an equal state
-  std::optional<std::string> first_snapshot_;
+  std::optional<Snapshot> earliest_;
   std::size_t bytes_kept_ = 0;
   LogIndex forgotten_up_to_ = {};
   std::uint64_t compared_ = 0;
