@@ -365,7 +365,7 @@ class Campaign {
     if (!cluster_.run_for(kSettle)) return false;
     cluster_.heal_links();
     testing::SimNetworkOptions network = cluster_.network_options();
-    network.loss_permille = 0;
+    network.loss_permille = network.spike_permille = 0;
     cluster_.set_network(network);
     clients_[0]->disconnect();  // its connection may be half-open
     for (std::size_t server = 0; server < kServers; ++server)
