@@ -59,11 +59,11 @@ groups:
 
       # Prometheus scrapes the servers at different moments, so the commit index must be the older value.
       - alert: ProaServerLags
-        expr: max by (job) (proa_commit_index offset 2m) - on (job) group_right () proa_applied_index > 100000
+        expr: max by (job) (proa_commit_index offset 1m) - on (job) group_right () proa_applied_index > 100000
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} lacks {{ $value | humanize }} committed entries"
+          summary: "{{ $labels.instance }} lacks {{ $value | humanize }} entries a minute after their commit"
           description: It does not catch up. Check its disk, its load and its connection to the leader.
 
       - alert: ProaServerStuck
@@ -76,7 +76,7 @@ groups:
 
       - alert: ProaNothingCommitted
         expr: proa_last_index - proa_commit_index > 0 and proa_leads == 1 and proa_commit_index == proa_commit_index offset 1m
-        for: 30s
+        for: 90s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has a leader but commits no writes"

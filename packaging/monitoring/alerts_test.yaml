@@ -56,7 +56,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: proa, instance: n2, severity: warning}
             exp_annotations:
-              summary: n2 lacks 200k committed entries
+              summary: n2 lacks 200k entries a minute after their commit
               description: It does not catch up. Check its disk, its load and its connection to the leader.
 
   - name: The disk of a follower hangs at 10 writes a second
@@ -118,6 +118,17 @@ tests:
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 10m15s
+        exp_samples: []
+
+  - name: The same with one scrape a minute
+    interval: 1m
+    input_series:
+      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1x10}
+      - {series: 'proa_last_index{job="proa", instance="n1"}', values: 5x4 6x5}
+      - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 5x5 6x4}
+    promql_expr_test:
+      - expr: max_over_time(ALERTS{alertstate="firing"}[10m])
+        eval_time: 10m
         exp_samples: []
 
   - name: A rolling restart changes the leader three times
