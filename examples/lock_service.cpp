@@ -75,8 +75,8 @@ class LockService : public proa::Fsm {
     std::string owner;
     std::int64_t number = 0;  // seconds or token
     words >> action >> name >> owner >> number;
-    const bool locks = action == "lock" && number >= 1 && number <= 86400;
-    if (owner.empty() || (!locks && action != "unlock"))
+    const bool locks = action == "lock" && number <= 86400;
+    if (number < 1 || (!locks && action != "unlock"))
       return "write: lock NAME OWNER SECONDS (1 to 86400), or unlock NAME OWNER TOKEN";
 
     // The leader's time, which the entry brings to each server. A clock read here would differ.
@@ -86,7 +86,7 @@ class LockService : public proa::Fsm {
     if (found != locks_.end() && found->second.owner != owner)
       return name + " belongs to " + found->second.owner;
     if (!locks) {
-      if (found != locks_.end() && number != 0 && std::cmp_not_equal(number, found->second.token))
+      if (found != locks_.end() && std::cmp_not_equal(number, found->second.token))
         return name + " has another token";
       locks_.erase(name);
       return name + " is free";
