@@ -82,8 +82,8 @@ struct SimClusterOptions {
   SimCluster* beside = nullptr;
   std::string hosts = "s";  ///< begins the addresses: s1:7000. Ids always begin with s
   std::function<void(std::size_t server, Config& config)> adjust_config = {};  ///< of one server
-  /// A leader handles a few commands as it otherwise handles megabytes: it overlaps rounds, limits
-  /// their size, and writes them while it sends.
+  /// A leader may split rounds from 2 open commands on, ends a round at 16 KiB, and writes while it
+  /// sends from 512 bytes on. So a light load reaches the code for heavy ones.
   bool small_rounds = false;
 };
 
