@@ -34,17 +34,24 @@ void Proposer::propose(Instant now) {
   if (!submitted_.empty()) pause_.disarm();
   const bool may_begin_round = wanted != ProposalBatcher::kNoRound;
   if (around_.forwarder != nullptr && may_begin_round) around_.forwarder->route(submitted_);
-  if (!submitted_.empty() && around_.core.leads() && parts_.logs->is_full())
+  if (!submitted_.empty() && around_.core.leads() && !fits_on_disk())
     return refuse_for_full_disk(now);
   if (!submitted_.empty()) return step_proposals();
   if (wanted > 1 && may_begin_round) pause_.arm(batcher_.pause());
+}
+
+bool Proposer::fits_on_disk() const {
+  std::uint64_t bytes = around_.log_cache.undurable_bytes();
+  for (const Proposal& proposal : submitted_)
+    bytes += proposal.bytes();
+  return parts_.logs->has_space_for(bytes);
 }
 
 void Proposer::refuse_for_full_disk(Instant now) {
   if (next_warning_at_ <= now) {
     next_warning_at_ = now + std::chrono::minutes{1};
     log(*parts_.logger, LogLevel::error,
-        "the disk is full, so this leader refuses all commands; free space, or transfer the "
+        "the disk is full, so this leader refuses commands; free space, or transfer the "
         "leadership");
   }
   fail_all(std::exchange(submitted_, {}),

@@ -69,6 +69,7 @@ class Proposer {
  private:
   std::size_t proposals_min(Instant now);
   void report_waiting(std::size_t proposals);
+  bool fits_on_disk() const;
   void refuse_for_full_disk(Instant now);
   void step_proposals();
   void fail_all(std::vector<Proposal> proposals, const Error& why);

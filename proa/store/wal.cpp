@@ -123,6 +123,17 @@ bool Wal::is_full() const {
   return was_full && !has_space_for_segment();
 }
 
+/// A quarter of a segment stays for terms and removals. Asks the file system only if the bytes need
+/// a segment that does not exist yet.
+bool Wal::has_space_for(std::uint64_t bytes) const {
+  if (is_full()) return false;
+  const auto [room, segment] =
+      shared_->work.with([](const auto& work) { return std::pair{work.room, work.data_bytes}; });
+  if (bytes + segment / 4 <= room) return true;
+  if (bytes <= segment / 2 && shared_->spares->ready() > 0) return true;
+  return bytes + segment <= files_->free_bytes(directory_);
+}
+
 /// Enough until the next removal, while the disk has space for many more.
 std::size_t Wal::spares_max() const {
   using Spares = store::SpareSegments;

@@ -58,6 +58,7 @@ class Wal final : public LogStore {
   std::uint64_t bytes() const override;
   std::uint64_t disk_bytes() const override;
   bool is_full() const override;
+  bool has_space_for(std::uint64_t bytes) const override;
 
   WalCounters counters() const;
 

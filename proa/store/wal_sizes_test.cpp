@@ -321,6 +321,26 @@ TEST_F(WalSizes, AreFullWhileTheNextSegmentHasNoSpace) {
   EXPECT_FALSE(log_->is_full());
 }
 
+// Also before prepare() has run: a snapshot may occupy its lane.
+TEST_F(WalSizes, HaveSpaceForWhatFitsIntoTheSegmentASpareOrTheDisk) {
+  constexpr std::uint64_t kSegment = WalOptions::kSegmentBytesMin;
+  start();
+  disk_->options().reported_free = 0;
+  EXPECT_TRUE(log_->has_space_for(kSegment / 2));
+  write(1, 6);
+  EXPECT_TRUE(log_->has_space_for(100));
+  EXPECT_FALSE(log_->has_space_for(kSegment / 2));
+
+  disk_->options().reported_free = 3 * kSegment;
+  EXPECT_TRUE(log_->has_space_for(2 * kSegment));
+  EXPECT_FALSE(log_->has_space_for(2 * kSegment + 1));
+
+  prepare_all();
+  disk_->options().reported_free = 0;
+  EXPECT_TRUE(log_->has_space_for(kSegment / 2));
+  EXPECT_FALSE(log_->has_space_for(kSegment));
+}
+
 // The damage shows that the second part does not come from the disk.
 TEST_F(WalSizes, ReadABatchOnceThatIsReadInParts) {
   start();

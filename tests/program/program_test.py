@@ -493,6 +493,14 @@ class FullDisk(ProgramTest):
         for key in acknowledged:
             self.assertEqual(client("STRLEN", key), 8000)
 
+    def test_a_command_that_does_not_fit_into_the_log_is_refused(self):
+        client = self.start_and_lead()
+        self.disk.fill()
+        self.assertEqual(client("SET", "first", "x" * 1_200_000), "OK")  # almost half of the segment
+        with self.assertRaisesRegex(RedisError, "disk of the leader is full"):
+            client("SET", "second", "x" * 1_500_000)
+        self.assertEqual(client("SET", "k", "v"), "OK")
+
     def verdict_and_state(self):
         facts = json.loads(self.one.run("status", "--json").stdout)
         return facts["cluster"]["verdict"], facts["servers"][0]["state"]

@@ -13,7 +13,7 @@ namespace proa::store {
 
 /// Files that can become a segment. Each has its space: reserved or, where the file system cannot
 /// reserve, filled with zeros.
-/// Threads: find before all others; take and make on the log lane, the others on the
+/// Threads: find before all others; take and make on the log lane, ready on any, the others on the
 /// snapshot lane.
 class SpareSegments {
  public:

@@ -32,6 +32,7 @@ class CheckedLogStore final : public LogStore {
   std::uint64_t bytes() const override { return inner_->bytes(); }
   std::uint64_t disk_bytes() const override { return inner_->disk_bytes(); }
   bool is_full() const override { return inner_->is_full(); }
+  bool has_space_for(std::uint64_t bytes) const override { return inner_->has_space_for(bytes); }
 
  private:
   std::shared_ptr<LogStore> inner_;
