@@ -92,6 +92,11 @@ std::optional<Error> CallOutbound::refusal(std::size_t bytes) const {
     return proa::refusal(Errc::busy, std::to_string(open_.size()) + " calls to " + to_.value +
                                          " are open; try again later");
   }
+  // A call that timed out is not open, but its bytes still wait.
+  if (connection_ != nullptr && connection_->unsent_bytes() >= options_.open_bytes_max) {
+    return proa::refusal(Errc::busy, std::to_string(connection_->unsent_bytes()) + " bytes for " +
+                                         to_.value + " are not sent yet; try again later");
+  }
   if (connection_ == nullptr && dialing_ == nullptr && runtime_->now() < redial_at_) {
     return proa::refusal(last_failure_.code, last_failure_.detail);
   }

@@ -191,6 +191,24 @@ TEST_F(Calls, AreRefusedBeyondTheLimitsOfNumberAndSize) {
   EXPECT_EQ(heard, "busy command_too_large shutdown? shutdown? ");
 }
 
+TEST_F(Calls, AreRefusedWhileThoseThatTimedOutFillTheConnection) {
+  connect({.open_bytes_max = 1000});
+  call(kEcho, "");
+  settle();
+  network.wires[0]->request.quota = 0;
+  for (int round = 0; round < 3; ++round) {
+    call(kKept, std::string(600, 'x'), 10ms);
+    runtime->advance(10ms);
+  }
+  EXPECT_EQ(heard, " deadline? deadline? busy ");
+  network.wires[0]->request.quota = SIZE_MAX;
+  network.wires[0]->wake(*runtime);
+  settle();
+  call(kEcho, "later");
+  settle();
+  EXPECT_TRUE(heard.ends_with("busy later ")) << heard;
+}
+
 TEST_F(Calls, AreTakenOneByOneWithLimitsOfZero) {
   serve({.open_calls_max = 0, .open_bytes_max = 0, .connections_max = 0});
   connect();
