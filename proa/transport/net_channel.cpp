@@ -116,7 +116,10 @@ void NetChannel::on_dialled(Result<std::unique_ptr<Stream>> stream) {
 
 // ---- Replies ----
 
+// Callbacks keep the order of their requests, but a busy loop runs the task of fail() late.
 void NetChannel::on_readable() {
+  if (!failed_.empty()) report_failed();
+  if (!stream_.is_open()) return;
   auto arrived = stream_->read_some(received_.space());
   if (!arrived) return closed_by_peer(std::move(arrived).error());
   received_.received(*arrived);

@@ -147,6 +147,21 @@ TEST_F(NetPeers, RunNoCallbackInsideAFlushThatFindsTheConnectionBroken) {
   EXPECT_EQ(heard, "failed failed ");
 }
 
+// A busy loop handles its sockets before the posted tasks.
+TEST_F(NetPeers, ReportFailuresBeforeAReplyOnTheNextConnection) {
+  append(1);
+  settle();
+  network.wires[0]->request.closed = true;
+  append(2);
+  a->flush();
+  runtime->drop_posted();
+  append(3);
+  settle();
+  answer(1, 3);
+  settle();
+  EXPECT_EQ(heard, "failed failed 3 ");
+}
+
 TEST_F(NetPeers, RedialAtOnceAfterOneFailureAndThenWithGrowingPauses) {
   append(1);
   settle();

@@ -53,6 +53,8 @@ class HandRuntime : public Runtime, private Executor {
     now_ = until;
   }
   std::size_t timers() const { return timers_.size(); }
+  /// The tasks that were posted never run, as if they stood at the end of a long queue.
+  void drop_posted() { tasks_.clear(); }
 
  private:
   void post(Fn<void()> task) override { tasks_.push_back(std::move(task)); }
