@@ -9,6 +9,11 @@ target_link_libraries(released_programs PRIVATE proa::testing proa::runtime CLI1
 add_executable(released_counter programs/counter.cpp)
 target_link_libraries(released_counter PRIVATE proa::runtime)
 
+proa_executable(stored_log
+  LAYER   11
+  DEPS    runtime store wire
+  SOURCES log-kinds/stored_log.cpp)
+
 # Each path of a public header that was released, in one source.
 file(STRINGS ${PROJECT_SOURCE_DIR}/cmake/moved_headers.txt rows REGEX "^[^#]")
 list(TRANSFORM rows REPLACE "^([^ ]+) .*" "#include <\\1>")
@@ -21,7 +26,8 @@ if(TARGET proa)
   foreach(suite CommandLine ExitCodes Settings StoredData)
     add_test(NAME released.${suite}
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/released_test.py
-                     $<TARGET_FILE:proa> $<TARGET_FILE:released_counter> ${suite})
+                     $<TARGET_FILE:proa> $<TARGET_FILE:released_counter> $<TARGET_FILE:stored_log>
+                     ${suite})
     set_tests_properties(released.${suite} PROPERTIES TIMEOUT 300 RESOURCE_LOCK stored_addresses)
   endforeach()
 endif()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What an earlier release wrote and accepted goes on working with today's program.
 
-    released_test.py PROGRAM COUNTER [unittest arguments]
+    released_test.py PROGRAM COUNTER STORED_LOG [unittest arguments]
 """
 
 import contextlib
@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "program"))
 from servers import Client, Cluster, Process, free_ports  # noqa: E402
 
-PROGRAM = COUNTER = ""
+PROGRAM = COUNTER = STORED_LOG = ""
 
 
 def directory_for(test):
@@ -142,7 +142,10 @@ class StoredData(unittest.TestCase):
             self.assertEqual(done.returncode, 0, f"{name}: {done.stdout}{done.stderr}")
 
     def test_version_2_of_the_key_value_store_opens_whole(self):
-        self.check_one_server("kv-2")
+        server = self.check_one_server("kv-2")
+        server.signal(signal.SIGTERM)
+        server.wait_exit()
+        self.assertIn("restored a snapshot", server.output(), "the log alone gives the same keys")
 
     def test_format_2_of_the_log_opens_whole(self):
         self.check_one_server("log-2")
@@ -160,6 +163,14 @@ class StoredData(unittest.TestCase):
         done = subprocess.run([sys.executable, HERE / folder / "contents.py", "check", str(port)],
                               capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return server
+
+    def test_logs_with_every_kind_of_batch_open_whole(self):
+        directory = directory_for(self)
+        with tarfile.open(HERE / "log-kinds" / "logs.tar.xz") as archive:
+            archive.extractall(directory)
+        for commit in ("dea864a", "62432bd"):
+            subprocess.run([STORED_LOG, "check", directory / commit], check=True)
 
     def test_what_a_program_with_the_library_stored_opens_whole(self):
         directory = directory_for(self)
@@ -176,5 +187,5 @@ class StoredData(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAM, COUNTER = (str(pathlib.Path(sys.argv.pop(1)).resolve()) for _ in range(2))
+    PROGRAM, COUNTER, STORED_LOG = (str(pathlib.Path(sys.argv.pop(1)).resolve()) for _ in range(3))
     unittest.main()

@@ -119,10 +119,12 @@ class Upgrade:
         wait_until(is_healthy, "every member has a vote and has caught up")
 
     def lead_in_turn(self) -> None:
-        for member in self.cluster.members:
-            self.lead(member.name)
-            with contextlib.closing(Client(member.clients)) as client:
-                write(client, "leader", member.name)
+        """Each server forwards a write and a read to each leader."""
+        for leader in self.cluster.members:
+            self.lead(leader.name)
+            for member in self.cluster.members:
+                with contextlib.closing(Client(member.clients)) as client:
+                    write_and_read(client, "leader", f"{leader.name} through {member.name}")
 
     def lead(self, name: str) -> None:
         """Hands leadership over. A leader refuses this while another transfer is under way."""
@@ -169,14 +171,14 @@ def in_parts(keys: list[str], size: int = 1000) -> list[list[str]]:
     return [keys[first:first + size] for first in range(0, len(keys), size)]
 
 
-def write(client: Client, key: str, value: str) -> None:
+def write_and_read(client: Client, key: str, value: str) -> None:
     """A new leader refuses writes for a moment."""
     def is_acknowledged() -> bool:
         with contextlib.suppress(RedisError):
-            return bool(client("SET", key, value) == "OK")
+            return bool(client("SET", key, value) == "OK" and client("GET", key) == value)
         return False
 
-    wait_until(is_acknowledged, f"{key}={value} is acknowledged")
+    wait_until(is_acknowledged, f"{key}={value} is acknowledged and read")
 
 
 def wait_until(holds: Callable[[], bool], what: str) -> None:
