@@ -43,7 +43,6 @@ class Peer:
         self.directory = os.path.join(directory, name)
         self.log = log
         self.process = None
-        self.kills = 0
 
     def start(self, servers, extra=()):
         os.makedirs(self.directory, exist_ok=True)
@@ -64,7 +63,6 @@ class Peer:
         self.signal(signal.SIGKILL)
         if (status := self.process.wait()) != -signal.SIGKILL:
             raise Failed(f"{self.name} has ended by itself, with status {status}")
-        self.kills += 1
 
     def ask(self, line, seconds=20):
         """The answer to one command, or None if the server does not answer."""

@@ -56,6 +56,11 @@ def replace(cluster, changes, old, kind):
     old.kill()
 
 
+def wait_for_writes(cluster):
+    before = len(cluster.acked)
+    wait_for("the load to go on", lambda: len(cluster.acked) > before)
+
+
 def there_and_back(cluster, rows):
     changes = {"go": 0, "cpp": 0}
     load = Load(cluster)
@@ -66,6 +71,7 @@ def there_and_back(cluster, rows):
                 leader = cluster.wait_leader()
                 others = [peer for peer in cluster.peers if peer.kind != kind]
                 replace(cluster, changes, min(others, key=lambda peer: peer is leader), kind)
+                wait_for_writes(cluster)
     finally:
         load.stop()
     for kind in ("go", "cpp"):

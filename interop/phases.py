@@ -18,7 +18,10 @@ def phase_kills(cluster, rows):
     """Kills servers of each kind under load and restarts them."""
     for kind in ("go", "cpp"):
         victims = cluster.of_kind(kind)
-        for round_number in range(KILLS_PER_KIND):
+        under_load = 0  # the load may end before the kill
+        for round_number in range(3 * KILLS_PER_KIND):
+            if under_load == KILLS_PER_KIND:
+                break
             leader = cluster.wait_leader()
             loader = threading.Thread(target=cluster.load, args=(leader, 400))
             loader.start()
@@ -27,13 +30,13 @@ def phase_kills(cluster, rows):
             wait_for("load to make progress", lambda: not loader.is_alive() or (
                 (leader.status() or {}).get("commit", 0) > (before or {}).get("commit", 0) + 20))
             cluster.collect(victim)
+            under_load += loader.is_alive()
             victim.kill()
             loader.join()
             wait_for("a write without it", lambda: cluster.load(cluster.wait_leader(), 5) > 0)
             cluster.restart(victim)
             cluster.wait_leader()
-        rows.append((f"SIGKILL of {kind} servers under load", sum(p.kills for p in victims),
-                     KILLS_PER_KIND))
+        rows.append((f"SIGKILL of {kind} servers under load", under_load, KILLS_PER_KIND))
 
 
 def lead_by(cluster, kind, alive):
@@ -44,7 +47,6 @@ def lead_by(cluster, kind, alive):
             return
         cluster.collect(leader)
         leader.kill()
-        leader.kills -= 1
         cluster.restart(leader)
     raise Failed(f"no leader of kind {kind} in {ELECTIONS_MAX} restarts of the other")
 
@@ -85,13 +87,11 @@ def leave_a_tail(cluster, leader):
     for peer in cluster.peers:
         if peer is not leader and peer.alive():
             peer.kill()
-            peer.kills -= 1
     loader = threading.Thread(target=cluster.load, args=(leader, 20, 20))
     loader.start()
     wait_for("an uncommitted tail", lambda: (leader.status() or {}).get("last", before) > before)
     cluster.collect(leader)
     leader.kill()
-    leader.kills -= 1
     loader.join()
 
 
@@ -135,7 +135,6 @@ def phase_installs(cluster, rows, wanted=INSTALLS_PER_KIND):
             late = next(p for p in cluster.of_kind(kind) if p is not leader)
             cluster.collect(late)
             late.kill()
-            late.kills -= 1
             wait_for("writes without it",
                      lambda: cluster.load(cluster.wait_leader(), 4 * TRAILING) > 2 * TRAILING)
             for peer in cluster.peers:
@@ -231,6 +230,5 @@ def phase_transfers(cluster, rows, wanted=TRANSFERS_PER_ROW, loads=(False, True)
                 # until it is restarted.
                 cluster.collect(old)
                 old.kill()
-                old.kills -= 1
                 cluster.restart(old)
         rows += [(names[kind], done[kind], wanted) for kind in ("go", "cpp")]

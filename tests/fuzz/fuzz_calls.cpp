@@ -1,5 +1,6 @@
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "proa/transport/call_codec.hpp"
 #include "proa/transport/call_frames.hpp"
@@ -22,6 +23,17 @@ void test_hello(ByteView input) {
   PROA_ASSERT(second->has_value());
   PROA_ASSERT((*second)->hello == (*found)->hello);
   static_cast<void>(common_version({}, (*found)->hello));
+}
+
+/// The fuzzer does not guess the first bytes of a hello, and a length that fits.
+std::vector<std::byte> hello_with(ByteView body) {
+  constexpr std::size_t kBeforeLength = 7;
+  const SharedBytes valid = encode(CallHello{});
+  std::vector<std::byte> hello{valid.view().begin(), valid.view().begin() + kBeforeLength};
+  hello.push_back(static_cast<std::byte>(body.size() >> 8));
+  hello.push_back(static_cast<std::byte>(body.size()));
+  hello.insert(hello.end(), body.begin(), body.end());
+  return hello;
 }
 
 void test_frame(ByteView input) {
@@ -64,6 +76,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   switch (data[0] % 4) {
     case 0:
       proa::test_hello(input);
+      proa::test_hello(proa::hello_with(input));
       break;
     case 1:
       proa::test_frame(input);
