@@ -43,7 +43,7 @@ void Proposer::propose(Instant now) {
 bool Proposer::fits_on_disk() const {
   std::uint64_t bytes = around_.log_cache.undurable_bytes();
   for (const Proposal& proposal : submitted_)
-    bytes += proposal.bytes();
+    bytes += wire::kEntryBytesMin + proposal.bytes();
   return parts_.logs->has_space_for(bytes);
 }
 

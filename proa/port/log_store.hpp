@@ -50,7 +50,8 @@ class LogStore {
   /// Commands must be refused: the rest of the disk is needed for a new term, and for the snapshot
   /// that makes room. Writes still succeed for a while. Needs first_within. Any thread.
   virtual bool is_full() const { return false; }
-  /// Whether a leader may take commands that leave `bytes` of entries to be written. Any thread.
+  /// Whether a leader may take commands that leave `bytes` of entries to be written. A store that
+  /// wraps another one must pass this on too. Any thread.
   virtual bool has_space_for(std::uint64_t /*bytes*/) const { return !is_full(); }
 };
 

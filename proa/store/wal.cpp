@@ -100,14 +100,13 @@ Result<bool> Wal::prepare_next_segment() {
       shared_->work.with([](const auto& work) { return std::pair{work.room, work.data_bytes}; });
   store::SpareSegments& spares = *shared_->spares;
   const std::uint64_t used = segment - std::min(room, segment);
-  const bool is_ready = used < segment / kNextSegmentAfter || spares.ready() > 0;
-  const bool has_space = is_ready || spares.has_begun() || has_space_for_segment();
-  const bool is_full = !has_space && room < segment / 2;
-  shared_->work.with([&](auto& work) { work.is_full = is_full; });
-  if (is_ready || !has_space) return false;
+  if (used < segment / kNextSegmentAfter || spares.ready() > 0) return false;
+  if (!spares.has_begun() && !has_space_for_segment()) return false;
+  shared_->work.with([](auto& work) { work.makes_spare = true; });
   // An error leaves the log untouched, and the next call tries again. If the cause lasts, the write
   // that needs the segment reports it.
   const Result<bool> more = spares.prepare();
+  shared_->work.with([&](auto& work) { work.makes_spare = spares.has_begun(); });
   return more && *more;
 }
 
@@ -119,19 +118,20 @@ bool Wal::has_space_for_segment() const {
 }
 
 bool Wal::is_full() const {
-  const bool was_full = shared_->work.with([](const auto& work) { return work.is_full; });
-  return was_full && !has_space_for_segment();
+  const bool needs_spare = shared_->work.with(
+      [](const auto& work) { return work.room < work.data_bytes / 2 && !work.makes_spare; });
+  return needs_spare && shared_->spares->ready() == 0 && !has_space_for_segment();
 }
 
 /// A quarter of a segment stays for terms and removals. Asks the file system only if the bytes need
-/// a segment that does not exist yet.
+/// a segment that does not exist yet. Large batches may leave half of each segment empty.
 bool Wal::has_space_for(std::uint64_t bytes) const {
   if (is_full()) return false;
   const auto [room, segment] =
       shared_->work.with([](const auto& work) { return std::pair{work.room, work.data_bytes}; });
   if (bytes + segment / 4 <= room) return true;
-  if (bytes <= segment / 2 && shared_->spares->ready() > 0) return true;
-  return bytes + segment <= files_->free_bytes(directory_);
+  if (bytes + segment / 4 <= segment && shared_->spares->ready() > 0) return true;
+  return 2 * bytes + segment <= files_->free_bytes(directory_);
 }
 
 /// Enough until the next removal, while the disk has space for many more.

@@ -314,6 +314,7 @@ TEST_F(WalSizes, AreFullWhileTheNextSegmentHasNoSpace) {
   prepare_all();
   EXPECT_FALSE(log_->is_full());
   write(1, 9);
+  EXPECT_TRUE(log_->is_full()) << "before prepare(): a snapshot may occupy its lane";
   prepare_all();
   EXPECT_TRUE(log_->is_full());
   write(10, 11);
@@ -321,23 +322,22 @@ TEST_F(WalSizes, AreFullWhileTheNextSegmentHasNoSpace) {
   EXPECT_FALSE(log_->is_full());
 }
 
-// Also before prepare() has run: a snapshot may occupy its lane.
 TEST_F(WalSizes, HaveSpaceForWhatFitsIntoTheSegmentASpareOrTheDisk) {
   constexpr std::uint64_t kSegment = WalOptions::kSegmentBytesMin;
   start();
   disk_->options().reported_free = 0;
   EXPECT_TRUE(log_->has_space_for(kSegment / 2));
-  write(1, 6);
+  write(1, 4);
   EXPECT_TRUE(log_->has_space_for(100));
   EXPECT_FALSE(log_->has_space_for(kSegment / 2));
 
   disk_->options().reported_free = 3 * kSegment;
-  EXPECT_TRUE(log_->has_space_for(2 * kSegment));
-  EXPECT_FALSE(log_->has_space_for(2 * kSegment + 1));
+  EXPECT_TRUE(log_->has_space_for(kSegment));
+  EXPECT_FALSE(log_->has_space_for(kSegment + 1));
 
   prepare_all();
   disk_->options().reported_free = 0;
-  EXPECT_TRUE(log_->has_space_for(kSegment / 2));
+  EXPECT_TRUE(log_->has_space_for(3 * kSegment / 4));
   EXPECT_FALSE(log_->has_space_for(kSegment));
 }
 

@@ -23,7 +23,7 @@ struct WalShared {
     std::optional<Error> failed = {};   ///< the first error; every later write is refused
     std::uint64_t data_bytes = 0;       ///< of a normal segment
     std::uint64_t room = 0;             ///< free bytes for a batch in the newest segment
-    bool is_full = false;               ///< the disk had no space for the next segment
+    bool makes_spare = false;           ///< and may have taken its space already
     std::deque<FullSegment> full = {};  ///< waiting for their footer
     std::deque<std::shared_ptr<const Segment>> unneeded =
         {};                         ///< waiting for recycling, oldest first
