@@ -281,7 +281,7 @@ std::uint64_t PosixFileSystem::capacity(const std::string& path) {
 
 std::uint64_t PosixFileSystem::free_bytes(const std::string& path) {
   struct statvfs facts = {};
-  if (::statvfs(path.c_str(), &facts) != 0) return UINT64_MAX;
+  if (::statvfs(path.c_str(), &facts) != 0 || facts.f_blocks == 0) return UINT64_MAX;  // unknown
   return std::uint64_t{facts.f_bavail} * facts.f_frsize;
 }
 

@@ -550,6 +550,14 @@ class UnusualDisk(ProgramTest):
         disk.empty()
         self.assertEqual(FailingDisk.write_until_acknowledged(one.client("n1"), "k", "v"), "OK")
 
+    def test_a_file_system_that_reports_no_size_is_not_full(self):
+        disk = self.disk(0)
+        cluster = self.cluster(size=1)
+        cluster.start("n1", "--data", disk.path).wait_line("now Leader")
+        client = cluster.client("n1")
+        for _ in range(80):  # more than a segment
+            self.assertEqual(client("SET", "k", "x" * 1_000_000), "OK")
+
     def test_the_directory_above_the_data_cannot_be_synced(self):
         disk = self.disk(160 << 20, at="/proc/sys/fs/binfmt_misc")
         cluster = self.cluster(size=1)
