@@ -44,6 +44,7 @@ class CallOutbound final : public CallConnectionOwner,
   };
   using Calls = std::map<std::uint64_t, Call>;  ///< by number, in the order of the calls
 
+  bool is_backed_up() const;
   std::optional<Error> refusal(std::size_t bytes) const;
   Result<void> check_server(const CallHello& theirs) const;
   void dial();
@@ -82,6 +83,11 @@ class CallOutbound final : public CallConnectionOwner,
 
 // ---- Calls ----
 
+/// A call that timed out is not open, but its bytes may still wait.
+bool CallOutbound::is_backed_up() const {
+  return connection_ != nullptr && connection_->unsent_bytes() >= options_.open_bytes_max;
+}
+
 std::optional<Error> CallOutbound::refusal(std::size_t bytes) const {
   if (bytes > options_.call_bytes_max) {
     return proa::refusal(Errc::command_too_large, "a call of " + std::to_string(bytes) +
@@ -92,8 +98,7 @@ std::optional<Error> CallOutbound::refusal(std::size_t bytes) const {
     return proa::refusal(Errc::busy, std::to_string(open_.size()) + " calls to " + to_.value +
                                          " are open; try again later");
   }
-  // A call that timed out is not open, but its bytes still wait.
-  if (connection_ != nullptr && connection_->unsent_bytes() >= options_.open_bytes_max) {
+  if (is_backed_up()) {
     return proa::refusal(Errc::busy, std::to_string(connection_->unsent_bytes()) + " bytes for " +
                                          to_.value + " are not sent yet; try again later");
   }
@@ -105,6 +110,8 @@ std::optional<Error> CallOutbound::refusal(std::size_t bytes) const {
 
 void CallOutbound::call(std::uint8_t kind, SharedBytes body, Duration limit,
                         CallClient::Done done) {
+  if (open_.empty() && is_backed_up())  // no timer would notice that the connection is broken
+    fail({.code = Errc::peer_unreachable, .detail = "the calls timed out before they were sent"});
   if (auto refused = refusal(body.size())) {
     return runtime_->loop().post([done = std::move(done), why = std::move(*refused)]() mutable {
       done(proa::fail(std::move(why)));

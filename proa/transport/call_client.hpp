@@ -17,10 +17,10 @@ class CallOutbound;
 /// dials, and so does the first one after the connection broke. Answers come in any order. After a
 /// failed dial there is a pause, during which calls fail at once with the same error.
 ///
-/// Errors, besides those that the server returns: busy (too many open calls), peer_unreachable,
-/// unsupported_protocol (the server closed and has never sent a hello, as hashicorp/raft does, or
-/// there is no common version), protocol_error, deadline. Error::outcome is not_executed if the
-/// request was not sent. Threads: the loop.
+/// Errors, besides those that the server returns: busy (too many open calls or unsent bytes),
+/// peer_unreachable, unsupported_protocol (the server closed and has never sent a hello, as
+/// hashicorp/raft does, or there is no common version), protocol_error, deadline. Error::outcome is
+/// not_executed if the request was not sent. Threads: the loop.
 class CallClient final : public CallPeer {
  public:
   CallClient(std::shared_ptr<Runtime> runtime, std::shared_ptr<StreamLayer> streams,

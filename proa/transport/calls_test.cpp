@@ -193,20 +193,21 @@ TEST_F(Calls, AreRefusedBeyondTheLimitsOfNumberAndSize) {
 
 TEST_F(Calls, AreRefusedWhileThoseThatTimedOutFillTheConnection) {
   connect({.open_bytes_max = 1000});
-  call(kEcho, "");
+  call(kKept, "");
   settle();
   network.wires[0]->request.quota = 0;
   for (int round = 0; round < 3; ++round) {
     call(kKept, std::string(600, 'x'), 10ms);
     runtime->advance(10ms);
   }
-  EXPECT_EQ(heard, " deadline? deadline? busy ");
-  network.wires[0]->request.quota = SIZE_MAX;
-  network.wires[0]->wake(*runtime);
+  kept[0](SharedBytes::copy_of("first"));
   settle();
-  call(kEcho, "later");
+  EXPECT_EQ(heard, "deadline? deadline? busy first ");
+
+  call(kEcho, "later");  // no call is open, so it gets a new connection
   settle();
-  EXPECT_TRUE(heard.ends_with("busy later ")) << heard;
+  EXPECT_TRUE(heard.ends_with("first later ")) << heard;
+  EXPECT_EQ(network.dials, 2U);
 }
 
 TEST_F(Calls, AreTakenOneByOneWithLimitsOfZero) {
