@@ -232,3 +232,30 @@ class Cluster:
     def restart(self, peer):
         self.start(peer)
         wait_for(f"{peer.name} to answer", peer.status)
+
+
+class Load(threading.Thread):
+    """Within `with`, sends `count` writes through the leader again and again, `inflight` of them at once."""
+
+    def __init__(self, cluster, count, inflight):
+        super().__init__(daemon=True)
+        self.cluster, self.count, self.inflight = cluster, count, inflight
+        self.acknowledged = 0
+        self.is_over = threading.Event()
+
+    def __enter__(self):
+        self.start()
+        return self
+
+    def __exit__(self, *_):
+        self.is_over.set()
+        self.join()
+
+    def run(self):
+        while not self.is_over.is_set():
+            if leader := self.cluster.leader():
+                self.acknowledged += self.cluster.load(leader, self.count, self.inflight)
+
+    def wait_for_writes(self):
+        before = self.acknowledged
+        wait_for("the load to go on", lambda: self.acknowledged > before)

@@ -1,29 +1,8 @@
 """Moves a cluster from hashicorp/raft to Proa and back, one server at a time, under load."""
-import threading
-
-from cluster import wait_for
+from cluster import Load, wait_for
 
 CHANGES_PER_LEADER = 5
 SNAPSHOTS_PER_KIND = 1
-
-
-class Load(threading.Thread):
-    """Writes through the leader until it is stopped."""
-
-    def __init__(self, cluster):
-        super().__init__(daemon=True)
-        self.cluster = cluster
-        self.is_over = threading.Event()
-
-    def run(self):
-        while not self.is_over.is_set():
-            leader = self.cluster.leader()
-            if leader:
-                self.cluster.load(leader, 50, 8)
-
-    def stop(self):
-        self.is_over.set()
-        self.join()
 
 
 def change(cluster, changes, command):
@@ -56,24 +35,15 @@ def replace(cluster, changes, old, kind):
     old.kill()
 
 
-def wait_for_writes(cluster):
-    before = len(cluster.acked)
-    wait_for("the load to go on", lambda: len(cluster.acked) > before)
-
-
 def there_and_back(cluster, rows):
     changes = {"go": 0, "cpp": 0}
-    load = Load(cluster)
-    load.start()
-    try:
+    with Load(cluster, 50, 8) as load:
         for kind in ("cpp", "go"):
             while any(peer.kind != kind for peer in cluster.peers):
                 leader = cluster.wait_leader()
                 others = [peer for peer in cluster.peers if peer.kind != kind]
                 replace(cluster, changes, min(others, key=lambda peer: peer is leader), kind)
-                wait_for_writes(cluster)
-    finally:
-        load.stop()
+                load.wait_for_writes()
     for kind in ("go", "cpp"):
         rows.append((f"changes of members by a {kind} leader", changes[kind], CHANGES_PER_LEADER))
         rows.append((f"{kind} servers that joined with a leader's snapshot",

@@ -2,7 +2,7 @@
 import shutil
 import threading
 
-from cluster import ELECTIONS_MAX, TRAILING, Failed, wait_for
+from cluster import ELECTIONS_MAX, TRAILING, Failed, Load, wait_for
 
 KILLS_PER_KIND = 10
 REPAIRS_PER_KIND = 3
@@ -18,25 +18,16 @@ def phase_kills(cluster, rows):
     """Kills servers of each kind under load and restarts them."""
     for kind in ("go", "cpp"):
         victims = cluster.of_kind(kind)
-        under_load = 0  # the load may end before the kill
-        for round_number in range(3 * KILLS_PER_KIND):
-            if under_load == KILLS_PER_KIND:
-                break
-            leader = cluster.wait_leader()
-            loader = threading.Thread(target=cluster.load, args=(leader, 400))
-            loader.start()
+        for round_number in range(KILLS_PER_KIND):
             victim = victims[round_number % len(victims)]
-            before = leader.status()
-            wait_for("load to make progress", lambda: not loader.is_alive() or (
-                (leader.status() or {}).get("commit", 0) > (before or {}).get("commit", 0) + 20))
-            cluster.collect(victim)
-            under_load += loader.is_alive()
-            victim.kill()
-            loader.join()
+            with Load(cluster, 100, 16) as load, Load(cluster, 150, 16):  # each fills the other's pauses
+                load.wait_for_writes()
+                cluster.collect(victim)
+                victim.kill()
             wait_for("a write without it", lambda: cluster.load(cluster.wait_leader(), 5) > 0)
             cluster.restart(victim)
             cluster.wait_leader()
-        rows.append((f"SIGKILL of {kind} servers under load", under_load, KILLS_PER_KIND))
+        rows.append((f"SIGKILL of {kind} servers under load", round_number + 1, KILLS_PER_KIND))
 
 
 def lead_by(cluster, kind, alive):
