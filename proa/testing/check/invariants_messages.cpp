@@ -228,7 +228,9 @@ void Invariants::commit_advances(ServerShadow& by, LogIndex to, const char* how)
   const bool restores = restoring_ && by.leading && by.led == restoring_->term;
   for (LogIndex at = next(by.commit); restores && at <= to && at < restoring_->index;
        at = next(at)) {
-    if (const auto own = facts_at(by, at)) committed_[at.value - 1] = *own;
+    EntryFacts& known = committed_[at.value - 1];
+    if (known == EntryFacts{.term = by.led, .kind = EntryKind::noop})
+      known = facts_at(by, at).value_or(known);
   }
   by.commit = to;
   const LogIndex known = last_committed();
