@@ -90,7 +90,7 @@ class ThreeCores {
   }
 
   template <class M>
-  static const M& info_of(const M& message) {
+  static M info_of(const M& message) {
     return message;
   }
   static AppendEntriesInfo info_of(const AppendEntriesRequest& heartbeat) {

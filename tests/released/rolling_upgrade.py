@@ -3,10 +3,10 @@
 
     rolling_upgrade.py OLD_PROGRAM NEW_PROGRAM
 
-After each step every server leads once and takes a write. While old and new servers run together,
-a new server gets a snapshot from an old leader, and an old server gets one from a new leader. At the
-end every acknowledged write must be on every server. Takes up to five minutes: old programs take
-snapshots at intervals only.
+After each step every server leads once, and takes a write and a read through each server. While old and new
+servers run together, a new server gets a snapshot from an old leader, and an old server gets one from a new
+leader. At the end every acknowledged write must be on every server. Takes up to five minutes: old programs
+take snapshots at intervals only.
 """
 
 import contextlib
