@@ -5,7 +5,7 @@
 // jumps ahead, so the resource must check the token.
 //
 //   lock NAME OWNER SECONDS   takes a free lock, or keeps one's own for longer
-//   unlock NAME OWNER TOKEN   without the token, a delayed unlock could free a later lock
+//   unlock NAME OWNER [TOKEN] without the token, a delayed unlock can free a later lock
 //   snapshot                  stores one now; Proa also does so by itself
 #include <algorithm>
 #include <iostream>
@@ -74,10 +74,12 @@ class LockService : public proa::Fsm {
     std::string name;
     std::string owner;
     std::int64_t number = 0;  // seconds or token
-    words >> action >> name >> owner >> number;
-    const bool locks = action == "lock" && number <= 86400;
-    if (number < 1 || (!locks && action != "unlock"))
-      return "write: lock NAME OWNER SECONDS (1 to 86400), or unlock NAME OWNER TOKEN";
+    words >> action >> name >> owner >> std::ws;
+    const bool has_number = words.good();
+    words >> number;
+    const bool locks = action == "lock" && number >= 1 && number <= 86400;
+    if (owner.empty() || (!locks && action != "unlock"))
+      return "write: lock NAME OWNER SECONDS (1 to 86400), or unlock NAME OWNER [TOKEN]";
 
     // The leader's time, which the entry brings to each server. A clock read here would differ.
     const std::int64_t now = entry.appended_at.unix_seconds;
@@ -86,7 +88,7 @@ class LockService : public proa::Fsm {
     if (found != locks_.end() && found->second.owner != owner)
       return name + " belongs to " + found->second.owner;
     if (!locks) {
-      if (found != locks_.end() && std::cmp_not_equal(number, found->second.token))
+      if (found != locks_.end() && has_number && std::cmp_not_equal(number, found->second.token))
         return name + " has another token";
       locks_.erase(name);
       return name + " is free";

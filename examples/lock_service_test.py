@@ -39,9 +39,9 @@ class LockService(Case):
         for name in self.servers:
             with self.subTest(server=name):
                 self.assertEqual(self.answer(name, "lock printer bob 3600"), "printer belongs to alice")
-                self.assertEqual(self.answer(name, f"unlock printer bob {token}"), "printer belongs to alice")
+                self.assertEqual(self.answer(name, "unlock printer bob"), "printer belongs to alice")
                 self.assertEqual(self.lock(name, "lock printer alice 3600"), token)
-        self.assertEqual(self.answer("n2", f"unlock printer alice {token}"), "printer is free")
+        self.assertEqual(self.answer("n2", "unlock printer alice"), "printer is free")
         self.assertGreater(self.lock("n3", "lock printer bob 3600"), token)
 
     def test_a_lock_that_is_not_renewed_ends(self) -> None:
@@ -54,7 +54,8 @@ class LockService(Case):
         first = self.lock("n1", "lock printer alice 1")
         self.assertEqual(self.answer("n1", f"unlock printer alice {first}"), "printer is free")
         self.lock("n1", "lock printer alice 3600")
-        self.assertEqual(self.answer("n1", f"unlock printer alice {first}"), "printer has another token")
+        for token in (first, "mistyped"):
+            self.assertEqual(self.answer("n1", f"unlock printer alice {token}"), "printer has another token")
         self.lock("n1", "lock printer alice 1")
         self.lock("n1", "lock scanner alice 1")
         self.lock("n1", "lock scanner bob 1")  # that second has passed
@@ -76,7 +77,7 @@ class LockService(Case):
         self.start(PROGRAM, free_addresses(1), ["n1"])
         self.lock("n1", "lock printer alice 3600")
         for command in ("", "lock printer", "lock printer alice", "lock printer alice 0",
-                        "lock printer alice 86401", "open printer alice 1", "unlock printer alice"):
+                        "lock printer alice 86401", "open printer alice"):
             with self.subTest(command=command):
                 self.assertIn("write: lock NAME OWNER SECONDS", self.servers["n1"].ask(command))
 
