@@ -297,7 +297,9 @@ TEST(AsioRuntimeEnds, WhenTheLastOwnerIsACallbackOnItsLoop) {
 
 void end_in_a_task_of_a_lane(std::shared_ptr<AsioRuntime> runtime) {
   std::promise<void> lane_is_gone;
-  Fn<void()> begin = [&] {
+  std::promise<void> is_posted;
+  Fn<void()> begin = [&, posted = is_posted.get_future()] {
+    posted.wait();  // the test's thread has left the runtime
     auto lane = std::shared_ptr<LaneExecutor>(runtime->make_lane(Lane::reader));
     LaneExecutor& on = *lane;
     on.post([&lane_is_gone, owner = std::move(runtime), lane = std::move(lane)]() mutable {
@@ -308,7 +310,8 @@ void end_in_a_task_of_a_lane(std::shared_ptr<AsioRuntime> runtime) {
       });
     });
   };
-  runtime->run_on_loop(begin);
+  runtime->loop().post(std::move(begin));
+  is_posted.set_value();
   lane_is_gone.get_future().wait();
 }
 
