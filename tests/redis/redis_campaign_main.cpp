@@ -51,7 +51,7 @@ void print(const proa::redis::CampaignTally& tally) {
       number(tally.expired), number(tally.clock_steps), number(tally.watched));
 }
 
-/// So many seeds must reach each of these events; otherwise their checks have not run.
+/// A campaign of 40 seeds must reach each of these events; otherwise their checks have not run.
 bool is_too_quiet(const proa::redis::CampaignTally& tally) {
   return tally.seeds >= 40 && std::min({tally.refused, tally.unknown_told, tally.watched,
                                         tally.expired, tally.snapshots_restored}) == 0;
