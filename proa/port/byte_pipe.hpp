@@ -18,7 +18,8 @@ namespace proa {
 /// Threads: one for each side; stop from any thread.
 class BytePipe {
  public:
-  static constexpr std::size_t kChunksMax = 4;
+  /// Enough that the next write of a FileSnapshotStore arrives during the current one.
+  static constexpr std::size_t kChunksMax = 8;
   static constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
 
   struct End {

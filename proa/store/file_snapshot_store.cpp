@@ -16,6 +16,8 @@ constexpr const char* kMetaName = "meta.json";
 constexpr const char* kStateName = "state.bin";
 constexpr std::uint64_t kMetaBytesMax = std::uint64_t{64} << 20;
 constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
+/// The sink waits for each write. With smaller ones a disk stays far below its rate.
+constexpr std::size_t kWriteBytes = std::size_t{1} << 20;
 
 bool is_unfinished(const std::string& name) { return name.ends_with(kUnfinished); }
 
@@ -199,7 +201,7 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
     PROA_TRY(folder_->write_meta(unfinished_, file_));
     const std::string path = store::join(folder_->path(unfinished_), kStateName);
     PROA_TRY(state_, folder_->files().open(path, OpenMode::create_new));
-    buffer_.reserve(kChunkBytes);
+    buffer_.reserve(kWriteBytes);
     return {};
   }
 
@@ -207,10 +209,10 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
     PROA_ASSERT(state_ != nullptr);
     crc_ = crc64(bytes, crc_);
     while (!bytes.empty()) {
-      const ByteView piece = bytes.first(std::min(bytes.size(), kChunkBytes - buffer_.size()));
+      const ByteView piece = bytes.first(std::min(bytes.size(), kWriteBytes - buffer_.size()));
       buffer_.insert(buffer_.end(), piece.begin(), piece.end());
       bytes = bytes.subspan(piece.size());
-      if (buffer_.size() == kChunkBytes) PROA_TRY(flush());
+      if (buffer_.size() == kWriteBytes) PROA_TRY(flush());
     }
     return {};
   }

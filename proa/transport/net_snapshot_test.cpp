@@ -94,7 +94,7 @@ TEST_F(NetSnapshots, WaitForAReceiverThatIsSlow) {
     settle();
   }
   // Both pipes and the connection are full.
-  EXPECT_GT(text.size(), 7U << 20);
+  EXPECT_GT(text.size(), (9U << 20) - 2 * BytePipe::kChunksMax * BytePipe::kChunkBytes);
   for (int round = 0; round < 100; ++round) {
     at_b.pipes[0]->try_pull();
     settle();
