@@ -60,18 +60,19 @@ Failure RedisClient::lost(Outcome outcome, const std::string& what) {
 
 Result<void> RedisClient::connect() {
   const Addresses addresses = resolve(address_);
-  errno = EHOSTUNREACH;
+  int first_error = EHOSTUNREACH;  // addresses that this machine cannot use come last
   for (const addrinfo* at = addresses.get(); at != nullptr; at = at->ai_next) {
     socket_ = ::socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (socket_ < 0) continue;
-    set_limit(socket_, limit_);
-    const int one = 1;
-    ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-    if (::connect(socket_, at->ai_addr, at->ai_addrlen) == 0) return {};
-    const int why = errno;
+    if (socket_ >= 0) {
+      set_limit(socket_, limit_);
+      const int one = 1;
+      ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+      if (::connect(socket_, at->ai_addr, at->ai_addrlen) == 0) return {};
+    }
+    if (at == addresses.get()) first_error = errno;
     disconnect();
-    errno = why;
   }
+  errno = first_error;
   return lost(Outcome::not_executed, "connect");
 }
 

@@ -8,13 +8,14 @@
 #include <string_view>
 #include <vector>
 
+#include "proa/runtime/detail/full_port_test.hpp"
 #include "proa/runtime/detail/host_resolver.hpp"
 #include "proa/runtime/detail/name_service_test.hpp"
 #include "proa/runtime/tcp.hpp"
 
 // Host names of peers. The name service is replaced: names that end in ".silent" get no answer
 // until the test releases them, those that end in ".moves" lead where a test says, and those that
-// end in ".here" are this machine.
+// end in ".here" are this machine. "A+B" has the addresses A and B.
 
 // A name of its own in C++, since the header of the system names the parameters differently.
 extern "C" int answered_getaddrinfo(const char* host, const char* port, const addrinfo* hints,
@@ -30,6 +31,10 @@ extern "C" int answered_getaddrinfo(const char* host, const char* port, const ad
   }
   if (name.ends_with(".moves")) {
     return system(proa::detail::NameService::get().look_up_moving().c_str(), port, hints, found);
+  }
+  if (const std::size_t plus = name.find('+'); plus != std::string_view::npos) {
+    const int failed = system(std::string{name.substr(0, plus)}.c_str(), port, hints, found);
+    return failed != 0 ? failed : system(host + plus + 1, port, hints, &(*found)->ai_next);
   }
   return system(name.ends_with(".here") ? "127.0.0.1" : host, port, hints, found);
 }
@@ -107,6 +112,23 @@ TEST_F(HostNames, WaitWhenTooManyAreLookedUp) {
   NameService::get().release(true);
   EXPECT_FALSE(waiting.get());
   EXPECT_TRUE(next.get());
+}
+
+TEST_F(HostNames, WithASilentAddressAreReachedAtTheNextOne) {
+  const FullPort silent{INADDR_LOOPBACK + 1,
+                        static_cast<std::uint16_t>(std::stoi(port_.substr(1)))};
+  EXPECT_TRUE(dial("127.0.0.2+127.0.0.1").get());
+}
+
+// No connection can be made to the second address, as to one of IPv6 on a machine without IPv6.
+TEST_F(HostNames, WhoseAddressesAllFailHaveTheErrorOfTheFirst) {
+  std::promise<std::string> why;
+  on_loop([&, this] {
+    dialings_.push_back(layer_->dial({"127.0.0.2+127.255.255.255" + port_}, kLong,
+                                     [&](auto stream) { why.set_value(stream.error().detail); }));
+  });
+  const std::string detail = why.get_future().get();
+  EXPECT_NE(detail.find("Connection refused"), std::string::npos) << detail;
 }
 
 // The thread of a lookup that gets no answer outlives the runtime.

@@ -5,7 +5,7 @@
 #include <boost/asio/error.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <cerrno>
-#include <tuple>
+#include <deque>
 #include <utility>
 
 #include "proa/base/host_port.hpp"
@@ -19,6 +19,9 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 
+/// The next address of a host name is tried after this time without an answer.
+constexpr Duration kNextAddressAfter = std::chrono::milliseconds{250};
+
 std::string_view hint_for(const ErrorCode& error) {
   if (error == asio::error::connection_refused) {
     return "; is the server running, and does it listen there?";
@@ -28,6 +31,16 @@ std::string_view hint_for(const ErrorCode& error) {
     return "; check the address, the network between and its firewalls";
   }
   return "";
+}
+
+/// Of a socket whose connect has ended; 0: it is connected.
+int connect_error(int socket) {
+  int error = 0;
+  socklen_t size = sizeof error;
+  if (::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size) != 0) return errno;
+  if (error != 0) return error;
+  // A dial to a free port of this machine may get that port as its own and connect to itself.
+  return end_of(socket, ::getsockname) == end_of(socket, ::getpeername) ? ECONNREFUSED : 0;
 }
 
 /// One connection attempt. Its callbacks keep it alive; the caller's Dialing ends it.
@@ -76,36 +89,46 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
 
   void connect(std::vector<tcp::endpoint> endpoints) {
     endpoints_ = std::move(endpoints);
-    connect_next(EADDRNOTAVAIL);
+    connect_next();
   }
 
-  /// Tries the next address; `error` is why the last one failed.
-  void connect_next(int error) {
-    while (tried_ < endpoints_.size()) {
-      const tcp::endpoint& to = endpoints_[tried_++];
-      UniqueFd socket{
-          ::socket(to.protocol().family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
-      const bool begun =
-          socket.valid() &&
-          (::connect(socket.get(), to.data(), static_cast<socklen_t>(to.size())) == 0 ||
-           errno == EINPROGRESS) &&
-          socket_.open(runtime_->context().sockets, std::move(socket));
-      if (begun) return socket_.when_writable([self = shared_from_this()] { self->connected(); });
-      error = errno;
+  /// Tries the next address. Earlier ones that have not answered yet may still connect.
+  void connect_next() {
+    runtime_->cancel_timer(std::exchange(next_timer_, {}));
+    while (sockets_.size() < endpoints_.size()) {
+      const std::size_t which = sockets_.size();
+      if (!begin_connecting(sockets_.emplace_back(), endpoints_[which])) {
+        if (which == 0) first_error_ = errno;
+        continue;
+      }
+      ++connecting_;
+      sockets_.back().when_writable([self = shared_from_this(), which] { self->connected(which); });
+      if (sockets_.size() == endpoints_.size()) return;
+      next_timer_ = runtime_->start_timer(runtime_->now() + kNextAddressAfter,
+                                          [self = shared_from_this()] { self->connect_next(); });
+      return;
     }
-    const ErrorCode why{error, boost::system::system_category()};
+    if (connecting_ > 0) return;
+    const ErrorCode why{first_error_, boost::system::system_category()};
     give_up_later(why.message(), hint_for(why));
   }
 
-  void connected() {
-    int error = 0;
-    socklen_t size = sizeof error;
-    if (::getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
-    UniqueFd socket = socket_.release();
-    if (error != 0) return connect_next(error);
-    // A dial to a free port of this machine may get that port as its own and connect to itself.
-    if (end_of(socket.get(), ::getsockname) == end_of(socket.get(), ::getpeername)) {
-      return connect_next(ECONNREFUSED);
+  /// False: see errno.
+  bool begin_connecting(WatchedSocket& watched, const tcp::endpoint& to) {
+    UniqueFd socket{
+        ::socket(to.protocol().family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
+    return socket.valid() &&
+           (::connect(socket.get(), to.data(), static_cast<socklen_t>(to.size())) == 0 ||
+            errno == EINPROGRESS) &&
+           watched.open(runtime_->context().sockets, std::move(socket));
+  }
+
+  void connected(std::size_t which) {
+    --connecting_;
+    UniqueFd socket = sockets_[which].release();
+    if (const int error = connect_error(socket.get()); error != 0) {
+      if (which == 0) first_error_ = error;
+      return connect_next();
     }
     auto connection = make_tcp_connection(runtime_->context().sockets, std::move(socket));
     if (!connection) return finish(fail(std::move(connection).error()));
@@ -131,18 +154,22 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
 
   void stop() {
     runtime_->cancel_timer(timer_);
+    runtime_->cancel_timer(next_timer_);
     lookup_ = nullptr;
-    (void)socket_.release();
+    sockets_.clear();
   }
 
   std::shared_ptr<AsioRuntime> runtime_;
   const std::string address_;
   Dialed done_;
   std::shared_ptr<HostResolver::Callback> lookup_;
-  WatchedSocket socket_;
   std::vector<tcp::endpoint> endpoints_;
-  std::size_t tried_ = 0;  ///< of the endpoints
+  std::deque<WatchedSocket> sockets_;  ///< one for each endpoint that was tried
+  std::size_t connecting_ = 0;
+  /// Reported if all fail: the name service puts addresses last that this machine cannot use.
+  int first_error_ = EADDRNOTAVAIL;
   TimerId timer_ = {};
+  TimerId next_timer_ = {};
 };
 
 class TcpDialing final : public Dialing {

@@ -109,7 +109,8 @@ Result<void> TcpListener::bind(const HostPort& address) {
   ErrorCode error;
   for (tcp::endpoint& at : all) {
     if (!ports_.empty()) at.port(endpoint_.port());
-    if (const ErrorCode why = open(at, address.host.empty()); why) error = why;
+    const ErrorCode why = open(at, address.host.empty());
+    if (!error || why == asio::error::address_in_use) error = why;
     if (ports_.size() == 1) endpoint_ = end_of(ports_.front().bound.get(), ::getsockname);
   }
   // A machine without IPv6 has only one of the two loopback addresses.

@@ -11,6 +11,7 @@
 #include <string>
 #include <tuple>
 
+#include "proa/runtime/detail/full_port_test.hpp"
 #include "proa/runtime/detail/stream_fixture.hpp"
 #include "proa/runtime/detail/unique_fd.hpp"
 #include "proa/runtime/detail/vanished_peers.hpp"
@@ -80,33 +81,6 @@ TEST_F(Tcp, ReportsARefusedConnection) {
               AllOf(HasSubstr("cannot connect to " + address + ": Connection refused"),
                     HasSubstr("is the server running")));
 }
-
-/// A port of loopback that answers no further connection: its queue of unaccepted ones is full.
-class FullPort {
- public:
-  FullPort() {
-    address_.sin_family = AF_INET;
-    address_.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof address_;
-    EXPECT_EQ(::bind(listener_.get(), generic(), size), 0);
-    EXPECT_EQ(::listen(listener_.get(), 0), 0);
-    EXPECT_EQ(::getsockname(listener_.get(), generic(), &size), 0);
-    for (const detail::UniqueFd& client : clients_)
-      std::ignore = ::connect(client.get(), generic(), size);  // in progress
-  }
-  std::string address() const { return "127.0.0.1:" + std::to_string(ntohs(address_.sin_port)); }
-
- private:
-  static detail::UniqueFd make_socket() {
-    return detail::UniqueFd{::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
-  }
-  sockaddr* generic() { return reinterpret_cast<sockaddr*>(&address_); }
-
-  sockaddr_in address_ = {};
-  detail::UniqueFd listener_ = make_socket();
-  std::array<detail::UniqueFd, 4> clients_ = {make_socket(), make_socket(), make_socket(),
-                                              make_socket()};
-};
 
 TEST_F(Tcp, ADialEndsAtItsLimit) {
   const FullPort port;

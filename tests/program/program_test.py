@@ -763,13 +763,23 @@ class Connections(ProgramTest):
                 client.sendall(b"PING\r\n")
                 self.assertEqual(client.recv(7), b"+PONG\r\n")
 
-    def test_a_client_that_vanished_is_let_go_and_one_that_pauses_is_not(self):
-        script = pathlib.Path(__file__).parent / "vanished_client.py"
+    def own_network(self):
         namespace = ["unshare", "--map-root-user", "--net"]
         if not shutil.which("unshare") or subprocess.run([*namespace, "true"], check=False,
                                                          capture_output=True).returncode != 0:
             self.skipTest("no network of its own here")
-        done = subprocess.run([*namespace, sys.executable, script, PROGRAM, self.directory],
+        return namespace
+
+    def test_a_port_in_use_is_named_also_without_ipv6(self):
+        occupy = ("import socket, subprocess, sys; port = socket.create_server(('127.0.0.1', 7400)); "
+                  "sys.exit(subprocess.call(sys.argv[1:]))")
+        serve = self.cluster(size=1).command("n1", "--listen", "localhost:7400")
+        self.refused([*self.own_network(), "sh", "-c", 'ip link set lo up; ip -6 addr flush lo; exec "$@"',
+                      "sh", sys.executable, "-c", occupy, *serve], FAILED, "Address already in use")
+
+    def test_a_client_that_vanished_is_let_go_and_one_that_pauses_is_not(self):
+        script = pathlib.Path(__file__).parent / "vanished_client.py"
+        done = subprocess.run([*self.own_network(), sys.executable, script, PROGRAM, self.directory],
                               capture_output=True, text=True, timeout=4 * WAIT, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
 
