@@ -2,6 +2,7 @@
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include <array>
 #include <cerrno>
@@ -10,6 +11,7 @@
 #include <tuple>
 
 #include "proa/runtime/detail/system_error.hpp"
+#include "proa/runtime/detail/tls_errors.hpp"
 
 namespace proa::detail {
 namespace {
@@ -50,16 +52,25 @@ void set_protocol(SSL_CTX* context) {
   ::SSL_CTX_set_num_tickets(context, 0);
 }
 
+using Verifying = std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)>;
+
+/// For our own certificate with our own CA file. nullptr: no memory.
+Verifying verifying_own(SSL_CTX* context) {
+  STACK_OF(X509)* intermediates = nullptr;
+  SSL_CTX_get_extra_chain_certs(context, static_cast<void*>(&intermediates));
+  Verifying verifying{::X509_STORE_CTX_new(), ::X509_STORE_CTX_free};
+  if (verifying != nullptr &&
+      ::X509_STORE_CTX_init(verifying.get(), ::SSL_CTX_get_cert_store(context),
+                            ::SSL_CTX_get0_certificate(context), intermediates) != 1) {
+    verifying.reset();
+  }
+  return verifying;
+}
+
 /// Follows the chain of our own certificate as far as our own CA file leads.
 std::shared_ptr<X509> first_to_expire(SSL_CTX* context) {
   X509* first = ::SSL_CTX_get0_certificate(context);
-  STACK_OF(X509)* intermediates = nullptr;
-  SSL_CTX_get_extra_chain_certs(context, static_cast<void*>(&intermediates));
-  const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> verifying{::X509_STORE_CTX_new(),
-                                                                             ::X509_STORE_CTX_free};
-  if (verifying != nullptr &&
-      ::X509_STORE_CTX_init(verifying.get(), ::SSL_CTX_get_cert_store(context), first,
-                            intermediates) == 1) {
+  if (const Verifying verifying = verifying_own(context)) {
     std::ignore = ::X509_verify_cert(verifying.get());  // the other side judges the chain
     ::ERR_clear_error();
     const STACK_OF(X509)* const chain = ::X509_STORE_CTX_get0_chain(verifying.get());
@@ -114,6 +125,20 @@ Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& o
   (void)context.set_verify_mode(ssl::verify_peer | ssl::verify_fail_if_no_peer_cert, error);
   if (error) return unusable(options.ca_file, "cannot be used", error);
   return credentials;
+}
+
+std::string refusal_of_own(TlsCredentials& credentials, const TlsOptions& options,
+                           std::time_t time) {
+  for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
+    const Verifying verifying = verifying_own(credentials.context.native_handle());
+    if (verifying == nullptr) return "no memory to verify " + options.certificate_file;
+    ::X509_STORE_CTX_set_time(verifying.get(), 0, time);
+    const bool accepted = ::X509_STORE_CTX_set_purpose(verifying.get(), purpose) == 1 &&
+                          ::X509_verify_cert(verifying.get()) == 1;
+    ::ERR_clear_error();
+    if (!accepted) return refusal_of(*verifying, {.ca_file = options.ca_file});
+  }
+  return {};
 }
 
 }  // namespace proa::detail

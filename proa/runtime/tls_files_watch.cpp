@@ -63,7 +63,7 @@ void TlsFilesWatch::read() {
 void TlsFilesWatch::take(Result<TlsFiles> files) {
   wait();
   warn_before_end();
-  if (files && *files == files_) return;
+  if (files && *files == files_) return problem_.clear();
   const Result<void> used = files ? use(std::move(*files)) : fail(files.error());
   std::string problem = used ? std::string{} : used.error().detail;
   if (used) {
@@ -86,6 +86,11 @@ Result<void> TlsFilesWatch::use(TlsFiles files) {
     return refused(Errc::invalid_config, options_.certificate_file + " is valid only from " +
                                              text_of(::X509_get0_notBefore(next->own)) + " to " +
                                              text_of(::X509_get0_notAfter(next->own)));
+  }
+  // Open connections would go on, so only the next restart or election would show the fault.
+  if (credentials_ && refusal_of_own(*credentials_, options_, now).empty()) {
+    if (const std::string why = refusal_of_own(*next, options_, now); !why.empty())
+      return refused(Errc::invalid_config, options_.certificate_file + ": " + why);
   }
   credentials_ = std::move(next);
   files_ = std::move(files);

@@ -348,6 +348,20 @@ TEST_F(Tls, KeepsItsCertificateIfTheChangedOneIsNotValidToday) {
   connect();
 }
 
+TEST_F(Tls, KeepsItsCertificateUntilItsCaFileAcceptsTheChangedOne) {
+  const TlsOptions files = good("n1");
+  layer_ = layer_with(files);
+  dialler_ = layer_with(good("n2"));
+  const CertifiedKey next = make_server_certificate(other_ca_, {.name = "next"}).value();
+  TlsTestFiles::put(files.certificate_file, next.certificate);
+  TlsTestFiles::put(files.key_file, next.key);
+  log_->wait_for("n1/tls.crt: the certificate 'next' is not signed by a CA in ");
+  connect();
+
+  TlsTestFiles::put(files.ca_file, ca_.certificate + other_ca_.certificate);
+  log_->wait_for("new connections use the changed ");
+}
+
 TEST_F(Tls, FilesThatCannotBeUsedAreNamed) {
   const auto why = [this](const TlsOptions& options) {
     const auto layer = tls_stream_layer(runtime_, tcp_stream_layer(runtime_, {}).value(), options);

@@ -3,6 +3,7 @@
 #include <openssl/x509.h>
 
 #include <boost/asio/ssl/context.hpp>
+#include <ctime>
 #include <memory>
 #include <string>
 
@@ -31,5 +32,9 @@ struct TlsCredentials {
 /// Errors: invalid_config, with the file.
 Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& options,
                                                              const TlsFiles& files);
+
+/// Why a server with the same CA file would refuse our certificate at `time`. Empty: it would not.
+std::string refusal_of_own(TlsCredentials& credentials, const TlsOptions& options,
+                           std::time_t time);
 
 }  // namespace proa::detail
