@@ -9,8 +9,11 @@ Failure unreachable(const std::string& why) { return fail(Errc::peer_unreachable
 
 }  // namespace
 
-std::uint64_t DirectConnection::expect(Respond done) {
-  waiting_.push_back({.done = std::move(done), .reply = {}, .sent_at = runtime_->now()});
+std::uint64_t DirectConnection::expect(Respond done, std::uint64_t limits) {
+  waiting_.push_back({.done = std::move(done),
+                      .reply = {},
+                      .sent_at = runtime_->now(),
+                      .limit = multiplied(options_.request_limit, limits)});
   arm_limit();
   return first_number_ + waiting_.size() - 1;
 }
@@ -59,7 +62,7 @@ void DirectConnection::close() {
 
 void DirectConnection::arm_limit() {
   if (limit_ != TimerId{}) return;
-  limit_ = runtime_->start_timer(waiting_.front().sent_at + options_.request_limit,
+  limit_ = runtime_->start_timer(waiting_.front().sent_at + waiting_.front().limit,
                                  [weak = weak_from_this()] {
                                    if (const auto self = weak.lock()) self->limit_reached();
                                  });
@@ -68,8 +71,9 @@ void DirectConnection::arm_limit() {
 void DirectConnection::limit_reached() {
   limit_ = {};
   if (waiting_.empty()) return;
-  if (waiting_.front().sent_at + options_.request_limit > runtime_->now()) return arm_limit();
-  fail_all("no answer within " + to_string(options_.request_limit));
+  const Waiting& first = waiting_.front();
+  if (first.sent_at + first.limit > runtime_->now()) return arm_limit();
+  fail_all("no answer within " + to_string(first.limit));
 }
 
 void DirectConnection::tell_writable() {

@@ -1,5 +1,6 @@
 #include "proa/transport/direct_transport.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -94,7 +95,7 @@ class DirectPeer final : public Peer {
 
   bool send(Channel channel, const Request& request, Respond& done) override {
     if (on(channel)->full()) return false;
-    post(channel, std::move(done), [request](TransportEvents& events, Respond respond) {
+    post(channel, 1, std::move(done), [request](TransportEvents& events, Respond respond) {
       events.on_request(Request{request}, std::move(respond));
     });
     return true;
@@ -109,7 +110,8 @@ class DirectPeer final : public Peer {
     if (pump_ != nullptr) pump_->stop("a newer snapshot is sent");
     pump_ = std::make_shared<DirectPump>(runtime_, std::move(state));
     pump_->run();
-    post(Channel::snapshot, stopping_pump(pump_, std::move(done)),
+    const auto chunks = std::max<std::uint64_t>(1, request.snapshot.size / BytePipe::kChunkBytes);
+    post(Channel::snapshot, chunks, stopping_pump(pump_, std::move(done)),
          [request, to = std::make_shared<std::shared_ptr<BytePipe>>(pump_->to())](
              TransportEvents& events, Respond respond) {
            const auto stream = std::exchange(*to, nullptr);
@@ -134,10 +136,10 @@ class DirectPeer final : public Peer {
   /// `arrive` runs on the receiver's loop for each copy that is delivered. Only the first copy is
   /// answered.
   template <class F>
-  void post(Channel channel, Respond done, F arrive) {
+  void post(Channel channel, std::uint64_t limits, Respond done, F arrive) {
     const Route route{.runtime = runtime_,
                       .connection = on(channel),
-                      .number = on(channel)->expect(std::move(done))};
+                      .number = on(channel)->expect(std::move(done), limits)};
     DirectMessage message{.from = from_, .to = to_, .channel = channel};
     message.lost = [route] { route.lost("the connection was lost"); };
     message.deliver = [network = network_, from = from_, to = to_, channel, route,

@@ -59,8 +59,9 @@ class DirectNetwork {
 
 struct DirectTransportOptions {
   ServerAddress address = {};
-  std::size_t window_requests = 16;                   ///< unanswered requests per peer and channel
-  Duration request_limit = std::chrono::seconds{10};  ///< for a reply; then the channel fails
+  std::size_t window_requests = 16;  ///< unanswered requests per peer and channel
+  /// For a reply, and for each 256 KiB of a snapshot; then the channel fails.
+  Duration request_limit = std::chrono::seconds{10};
 };
 
 /// Carries messages between servers of one process without encoding them. Requests and replies

@@ -200,6 +200,16 @@ TEST_F(DirectTransports, MoveTheBytesOfASnapshotAndItsEnd) {
   EXPECT_TRUE(at_b.pipe->try_pull().end.has_value());
 }
 
+TEST_F(DirectTransports, GiveASnapshotTheLimitForEachOfItsChunks) {
+  to_b->send_snapshot({.snapshot = {.size = 8 * BytePipe::kChunkBytes}},
+                      std::make_shared<BytePipe>(),
+                      [this](const Result<Reply>& reply) { heard = reply.error().detail; });
+  run(39s);
+  EXPECT_EQ(heard, "");
+  run(2s);
+  EXPECT_TRUE(heard.starts_with("no answer within 40")) << heard;
+}
+
 TEST_F(DirectTransports, EndTheReceiversStreamWithAnErrorWhenTheSenderIsDestroyed) {
   const auto state = std::make_shared<BytePipe>();
   to_b->send_snapshot({}, state, [this](Result<Reply>) { heard += "answered "; });

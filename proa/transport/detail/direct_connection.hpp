@@ -47,8 +47,8 @@ class DirectConnection : public std::enable_shared_from_this<DirectConnection> {
       : runtime_(std::move(runtime)), options_(std::move(options)) {}
 
   bool full() const { return waiting_.size() >= options_.window_requests; }
-  /// Returns the number that answer() gets.
-  std::uint64_t expect(Respond done);
+  /// Returns the number that answer() gets. The reply may take `limits` times request_limit.
+  std::uint64_t expect(Respond done, std::uint64_t limits);
   void when_writable(Fn<void()> callback);
   void answer(std::uint64_t number, Result<Reply> reply);
   void fail_all(const std::string& why);
@@ -59,6 +59,7 @@ class DirectConnection : public std::enable_shared_from_this<DirectConnection> {
     Respond done = {};
     std::optional<Result<Reply>> reply = {};
     Instant sent_at = {};
+    Duration limit = {};
   };
   void arm_limit();
   void limit_reached();
