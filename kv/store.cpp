@@ -108,11 +108,11 @@ std::optional<Reply> Store::answer(const Query& query, WallTime now) const {
   return read([&](Reader reader) { return reader.answer(query, now); });
 }
 
-std::optional<Reply> Store::Reader::answer(const Query& query, WallTime now) {
+std::optional<Reply> Store::Reader::answer(const Query& query, WallTime now, std::size_t work_max) {
   if (state_.failure) return query_failed(*state_.failure);
-  TableReader reader{state_.table, state_.log_time(), unix_time(now), ++state_.answers};
+  TableReader reader{state_.table, state_.log_time(), unix_time(now), ++state_.answers, work_max};
   StepReply reply = reader.answer(query);
-  work_ += kWorkMax - reader.work_left() + query.keys.size() * kWorkPerKey;
+  work_ += work_max - reader.work_left() + query.keys.size() * kWorkPerKey;
   if (reader.needs_entry()) return std::nullopt;
   return reply_of(std::move(reply));
 }

@@ -6,6 +6,7 @@
 
 #include "kv/command.hpp"
 #include "kv/detail/table.hpp"
+#include "kv/limits.hpp"
 #include "kv/query.hpp"
 #include "kv/reply.hpp"
 #include "kv/unix_time.hpp"
@@ -35,8 +36,9 @@ class Store final : public Fsm {
   /// Answers queries from one state of the store.
   class Reader {
    public:
-    /// As Store::answer.
-    std::optional<Reply> answer(const Query& query, WallTime now);
+    /// As Store::answer. A query that needs `work_max` is refused there, and work() counts that
+    /// much.
+    std::optional<Reply> answer(const Query& query, WallTime now, std::size_t work_max = kWorkMax);
     std::size_t work() const { return work_; }  ///< of all answers so far, see work_max_of
 
    private:

@@ -38,9 +38,10 @@ std::optional<std::vector<kv::Reply>> answer_all(kv::Store::Reader reader,
   std::vector<kv::Reply> replies;
   std::size_t bytes = 0;
   for (const kv::Query& query : queries) {
-    if (reader.work() >= kStepWorkMax) return std::nullopt;
-    std::optional<kv::Reply> reply = reader.answer(query, now);
-    if (!reply) return std::nullopt;
+    // Writes on all servers wait for a read of the leader, so it ends a long one early.
+    if (reader.work() + query.keys.size() * kv::kWorkPerKey >= kStepWorkMax) return std::nullopt;
+    std::optional<kv::Reply> reply = reader.answer(query, now, kStepWorkMax);
+    if (!reply || reader.work() >= kStepWorkMax) return std::nullopt;
     bytes += kv::encoded_bytes(*reply);
     if (bytes > kForwardedRepliesBytesMax) return std::nullopt;
     replies.push_back(*std::move(reply));

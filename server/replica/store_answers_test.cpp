@@ -51,5 +51,19 @@ TEST_F(StoreAnswers, AreLeftToAFollowerThatAsksForMoreThanAStep) {
   EXPECT_FALSE(answers_all(std::vector(4, costly)));
 }
 
+TEST_F(StoreAnswers, AreLeftToAFollowerAlsoIfASingleQueryIsLong) {
+  EXPECT_FALSE(answers_all({{.kind = kv::QueryKind::exists, .keys = std::vector(20'000, key)}}));
+
+  const kv::Query keys{.kind = kv::QueryKind::matching, .pattern = SharedBytes::copy_of("none")};
+  EXPECT_TRUE(answers_all({keys}));
+  for (int number = 0; number < 20'000; ++number)
+    kv::apply(store, kv::SetCommand{.key = view_of(std::to_string(number)), .value = key});
+  EXPECT_FALSE(answers_all({keys}));
+  store.read([&](kv::Store::Reader reader) {
+    EXPECT_TRUE(reader.answer(keys, {}, 1000));
+    EXPECT_EQ(reader.work(), 1000U);
+  });
+}
+
 }  // namespace
 }  // namespace proa::server
