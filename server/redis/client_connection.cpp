@@ -166,7 +166,8 @@ bool ClientConnection::handle(const resp::Request& request) {
   if (runs_alone_ && unanswered() > 0) return wait_for(Wait::replies);
   runs_alone_ = false;
   if (!request.refusal.empty()) {
-    refuse_command(request.refusal);
+    const bool is_watch = request.skips_watch && !session_.transaction;
+    is_watch ? refuse_watch(request.refusal) : refuse_command(request.refusal);
     session_.advance_reply_mode();
     return true;
   }

@@ -98,11 +98,16 @@ Result<bool> RequestParser::read_argument_length(ByteView unread) {
   return true;
 }
 
+/// False while the first argument has not been read.
+bool RequestParser::is_command(ByteView unread, std::string_view name) const {
+  if (arguments_.empty()) return false;
+  const Piece& first = arguments_.front();
+  return equal_ignoring_case(text_of(unread.subspan(first.offset, first.bytes)), name);
+}
+
 /// For the next argument. The dump in `RESTORE key ttl dump` is longer than its value.
 std::size_t RequestParser::argument_bytes_max(ByteView unread) const {
-  if (arguments_.size() != 3) return limits_.argument_bytes;
-  const ByteView name = unread.subspan(arguments_.front().offset, arguments_.front().bytes);
-  const bool is_dump = equal_ignoring_case(text_of(name), "RESTORE");
+  const bool is_dump = arguments_.size() == 3 && is_command(unread, "RESTORE");
   return limits_.argument_bytes + (is_dump ? kv::kDumpFramingBytesMax : 0);
 }
 
@@ -118,6 +123,7 @@ Result<bool> RequestParser::read_argument(ByteView unread) {
                " bytes; send several";
   }
   if (!refusal_.empty()) {
+    skips_watch_ = is_command(unread, "WATCH");
     arguments_left_ = *count_ - arguments_.size();
     skipped_bytes_ = *argument_bytes_;
     *argument_bytes_ += kEndBytes;
@@ -154,6 +160,7 @@ RequestParser::Outcome RequestParser::skip(ByteView unread) {
   Request request{.bytes = at_};
   if (arguments_left_ == 0) {
     request.refusal = std::move(refusal_);
+    request.skips_watch = skips_watch_;
     reset();
   } else if (at_ == 0) {
     return std::nullopt;

@@ -25,6 +25,7 @@ struct Request {
   /// Empty: an empty line or a piece of a skipped request, which get no reply.
   std::vector<SharedBytes> arguments = {};
   std::string refusal = {};  ///< the error for a request that was skipped
+  bool skips_watch = false;  ///< that request was a WATCH
 };
 
 /// Parses the requests of a client: arrays of bulk strings, or lines of words with Redis's quoting
@@ -54,6 +55,7 @@ class RequestParser {
   Result<bool> read_count(ByteView unread);
   Result<bool> read_argument(ByteView unread);
   Result<bool> read_argument_length(ByteView unread);
+  bool is_command(ByteView unread, std::string_view name) const;
   std::size_t argument_bytes_max(ByteView unread) const;
   Result<std::optional<std::string_view>> line(ByteView unread, const char* too_big);
   Request finish(const SharedBytes& unread);
@@ -70,6 +72,7 @@ class RequestParser {
   /// Set while a request is skipped; argument_bytes_ then counts down, with the end of the
   /// argument.
   std::string refusal_ = {};
+  bool skips_watch_ = false;
   std::size_t arguments_left_ = 0;
   std::size_t skipped_bytes_ = 0;
 };

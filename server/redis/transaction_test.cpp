@@ -192,6 +192,15 @@ TEST_F(TransactionTest, IsNotExecutedAfterAWatchThatWasRefused) {
   EXPECT_TRUE(ask(client, watch + "\r\nMULTI\r\nINCR a\r\nEXEC\r\n").ends_with("*-1\r\n"));
 }
 
+TEST_F(TransactionTest, IsNotExecutedAfterAWatchThatWasSkippedForItsSize) {
+  start({.request = {.request_bytes = 100}});
+  Client& client = connect();
+  const std::string rest =
+      "\r\n$200\r\n" + std::string(200, 'k') + "\r\nMULTI\r\nINCR a\r\nEXEC\r\n";
+  EXPECT_TRUE(ask(client, "*2\r\n$5\r\nwatch" + rest).ends_with("*-1\r\n"));
+  EXPECT_TRUE(ask(client, "*2\r\n$3\r\nGET" + rest).ends_with("*1\r\n:1\r\n"));
+}
+
 // redis-py sends no UNWATCH then, and gives the connection to other code.
 TEST_F(TransactionTest, IsExecutedIfTheClientHasSeenThatItsWatchFailed) {
   start();
