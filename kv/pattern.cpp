@@ -16,7 +16,8 @@ bool matches_set(std::string_view pattern, std::size_t& at, char c) {
   bool found = false;
   for (; left() > 0 && pattern[at] != ']'; ++at) {
     if (left() >= 2 && pattern[at] == '\\') {
-      found = found || pattern[++at] == c;
+      ++at;
+      found = found || pattern[at] == c;
     } else if (left() >= 3 && pattern[at + 1] == '-') {
       // Signed, as `char` is where Redis usually runs.
       auto first = static_cast<signed char>(pattern[at]);

@@ -16,6 +16,9 @@ TEST(Pattern, MatchesAsInRedis) {
   EXPECT_FALSE(matches("h[^e]llo", "hello"));
   EXPECT_TRUE(matches("[c-a]", "b"));
   EXPECT_TRUE(matches("[\\]]", "]"));
+  EXPECT_TRUE(matches("[a\\]]", "a"));
+  EXPECT_FALSE(matches("[a\\]]", "a]"));
+  EXPECT_TRUE(matches("x[\\[\\]]*", "x[1"));
   EXPECT_TRUE(matches("[ab", "b"));
   EXPECT_TRUE(matches("\\*", "*"));
   EXPECT_FALSE(matches("\\*", "x"));
