@@ -122,9 +122,15 @@ void BackupService::begin_backup(CallRespond respond) {
 void BackupService::open_newest(CallRespond respond) {
   drop_backup();
   backup_ = std::make_shared<Backup>(Backup{.id = ++last_id_});
-  auto open = [snapshots = snapshots_](Backup& backup) -> Result<SharedBytes> {
+  auto open = [snapshots = snapshots_,
+               newest = raft_.status().snapshot](Backup& backup) -> Result<SharedBytes> {
     PROA_TRY(const std::vector<SnapshotMeta> all, snapshots->list());
     if (all.empty()) return fail(Errc::snapshot_not_found, "there is no snapshot");
+    if (all.front().last < newest) {  // the list leaves out what it cannot read
+      return fail(Errc::corrupt, "the leader's snapshot up to index " + to_string(newest.index) +
+                                     " is damaged or missing; write a key, so that it takes a new "
+                                     "one, and repeat the command");
+    }
     PROA_TRY(backup.snapshot, snapshots->open(all.front().id));
     const SnapshotMeta& meta = backup.snapshot.meta;
     return CallWriter{}

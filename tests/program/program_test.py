@@ -693,6 +693,19 @@ class Backup(ProgramTest):
         self.assertIn("it has changed since it was checked", said)
         self.assertEqual(client("GET", "k"), "new")
 
+    def test_an_older_snapshot_does_not_stand_in_for_a_damaged_one(self):
+        cluster = self.cluster(size=1)
+        cluster.start_all()
+        for value in ("old", "new"):
+            FailingDisk.write_until_acknowledged(cluster.client("n1"), "k", value)
+            self.assertEqual(cluster.run("snapshot").returncode, OK)
+        max(cluster.member("n1").data.glob("snapshots/*/meta.json")).write_text("damaged")
+        file = self.directory / "backup"
+        self.assertIn("is damaged or missing", cluster.run("backup", file).stderr)
+        self.assertFalse(file.exists())
+        self.assertEqual(cluster.client("n1")("SET", "other", "v"), "OK")
+        self.assertEqual(cluster.run("backup", file).returncode, OK)
+
     def test_a_server_takes_a_snapshot_on_request(self):
         cluster = self.cluster(size=1)
         cluster.start_all()
