@@ -70,6 +70,11 @@ Result<server::ServerStatus> first_answer(const std::vector<std::string>& endpoi
 
 }  // namespace
 
+bool share_a_cluster(const server::ServerStatus& a, const server::ServerStatus& b) {
+  return a.raft.latest_configuration.configuration.is_member(b.id) ||
+         b.raft.latest_configuration.configuration.is_member(a.id);
+}
+
 Result<std::unique_ptr<AdminClient>> AdminClient::create(std::vector<std::string> endpoints,
                                                          const std::optional<TlsOptions>& tls) {
   PROA_TRY(auto runtime, make_runtime());
@@ -178,6 +183,27 @@ std::vector<Result<server::ServerStatus>> AdminClient::statuses(
   return statuses;
 }
 
+std::vector<bool> AdminClient::accept_connections(const std::vector<ServerAddress>& addresses) {
+  std::vector<std::promise<bool>> promises(addresses.size());
+  std::vector<std::unique_ptr<Dialing>> dialings;
+  Fn<void()> dial = [&] {
+    for (std::size_t which = 0; which < addresses.size(); ++which) {
+      dialings.push_back(streams_->dial(addresses[which], kStatusLimit,
+                                        [&promise = promises[which]](const auto& stream) {
+                                          promise.set_value(stream.has_value());
+                                        }));
+    }
+  };
+  runtime_->run_on_loop(dial);
+  std::vector<bool> accepted;
+  accepted.reserve(promises.size());
+  for (auto& promise : promises)
+    accepted.push_back(promise.get_future().get());
+  Fn<void()> end = [&] { dialings.clear(); };
+  runtime_->run_on_loop(end);
+  return accepted;
+}
+
 // ---- Changes ----
 
 Result<Server> AdminClient::wait_for_leader() {
@@ -190,7 +216,8 @@ Result<Server> AdminClient::wait_for_leader() {
     for (const Server& server : status.raft.latest_configuration.configuration.servers)
       others.push_back(server.address);
     for (const auto& other : statuses(others))
-      if (other && other->raft.leader) return *other->raft.leader;
+      if (other && other->raft.leader && share_a_cluster(status, *other))
+        return *other->raft.leader;
     wait(kLeaderPause);
   }
   return refused(Errc::not_leader,

@@ -14,6 +14,9 @@
 
 namespace proa::cli {
 
+/// False if a server of another cluster has the address of a member.
+bool share_a_cluster(const server::ServerStatus& a, const server::ServerStatus& b);
+
 /// Sends the calls of server/admin/call_kinds.hpp to the servers of a cluster. Blocking. Threads:
 /// one.
 class AdminClient {
@@ -34,6 +37,8 @@ class AdminClient {
   Result<server::ServerStatus> status_at(const ServerAddress& address);
   /// Asks all at the same time. The results have the order of `addresses`.
   std::vector<Result<server::ServerStatus>> statuses(const std::vector<ServerAddress>& addresses);
+  /// Whether a connection to each address can be made within 2 s.
+  std::vector<bool> accept_connections(const std::vector<ServerAddress>& addresses);
 
   /// Returns as soon as a server knows the leader. Errors: not_leader, there was none for 10 s.
   Result<Server> wait_for_leader();

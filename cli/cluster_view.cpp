@@ -119,7 +119,7 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
   const auto statuses = client.statuses(addresses);
   std::vector<const server::ServerStatus*> known{&first};
   for (const auto& status : statuses)
-    if (status) known.push_back(&*status);
+    if (status && share_a_cluster(first, *status)) known.push_back(&*status);
   for (const server::ServerStatus* status : known)
     add_to(view, *status);
   const Status& source = newest(known, view.term).raft;
@@ -138,12 +138,23 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
         member.unreachable = statuses[which].error().detail;
       }
     }
-    const bool leads = member.status && member.status->raft.role == Role::leader &&
+    const bool leads = member.has_own_data() && member.status->raft.role == Role::leader &&
                        member.status->raft.term == view.term;
     if (leads) view.leader = server;
     view.members.push_back(std::move(member));
   }
   mark_diverged(view, client);
+  return view;
+}
+
+Result<ClusterView> look_after_election(AdminClient& client) {
+  constexpr int kAttempts = 200;
+  constexpr Duration kPause = std::chrono::milliseconds{50};
+  Result<ClusterView> view = look_at_cluster(client);
+  for (int attempt = 1; view && !view->leader && attempt < kAttempts; ++attempt) {
+    client.wait(kPause);
+    view = look_at_cluster(client);
+  }
   return view;
 }
 

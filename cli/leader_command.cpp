@@ -37,18 +37,6 @@ Exit show_leader(const ClusterOptions& options) {
       options, [&](AdminClient&, const ClusterView& view) { return print_leader(options, view); });
 }
 
-/// A transfer ends when the leader steps down, and some servers may still name it then.
-Result<ClusterView> look_after_election(AdminClient& client) {
-  constexpr int kAttempts = 200;
-  constexpr Duration kPause = std::chrono::milliseconds{50};
-  Result<ClusterView> view = look_at_cluster(client);
-  for (int attempt = 1; view && !view->leader && attempt < kAttempts; ++attempt) {
-    client.wait(kPause);
-    view = look_at_cluster(client);
-  }
-  return view;
-}
-
 Exit transfer_leadership(const ClusterOptions& options, const std::string& name) {
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     std::string id;
@@ -61,6 +49,7 @@ Exit transfer_leadership(const ClusterOptions& options, const std::string& name)
     const auto answer =
         client.call_leader(server::CallKind::transfer, CallWriter{}.text(id).take());
     if (!answer) return report_change(answer.error(), "see proa leader show");
+    // A transfer ends when the leader steps down, and some servers may still name it then.
     const auto after = look_after_election(client);
     return after ? print_leader(options, *after) : report(after.error());
   });

@@ -60,9 +60,8 @@ SharedBytes body_of(LogIndex based_on, const ServerId& id) {
   return CallWriter{}.u64(based_on.value).text(id.value).take();
 }
 
-/// Refuses the change if the voters that remain without `gone` have no quorum.
-Exit refuse_if_unsafe(AdminClient& client, ClusterView view, const Server& gone,
-                      const std::string& change, bool knows_force = true) {
+Exit refuse_without_quorum(AdminClient& client, ClusterView view, const Server& gone,
+                           const std::string& change, bool knows_force) {
   mark_behind(view, client);
   std::size_t voters = 0;
   std::size_t reached = 0;
@@ -99,6 +98,21 @@ Exit refuse_if_unsafe(AdminClient& client, ClusterView view, const Server& gone,
           std::to_string(voters - reached) + " cannot be reached (" + missing + "): no quorum",
       "start " + missing + " first" + (knows_force ? "; --force makes the change anyway" : "") +
           ". If the data of most voters is lost, see proa recover --help");
+}
+
+/// Refuses the change if the voters that remain without `gone` have no quorum.
+Exit refuse_if_unsafe(AdminClient& client, const ClusterView& view, const Server& gone,
+                      const std::string& change, bool knows_force = true) {
+  const Exit counted = refuse_without_quorum(client, view, gone, change, knows_force);
+  if (counted != Exit::ok || view.leader) return counted;
+  // Only a leader shows which voters lag.
+  const auto led = look_after_election(client);
+  if (!led) return report(led.error());
+  if (!led->leader) {
+    return report(Exit::no_leader, "the cluster has no leader",
+                  "see which servers are unreachable: proa status");
+  }
+  return refuse_without_quorum(client, *led, gone, change, knows_force);
 }
 
 /// Without a leader the newest configuration may be old, or may never be committed.

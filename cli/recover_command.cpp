@@ -63,26 +63,34 @@ std::string ids_of(const std::vector<Server>& servers) {
   return text;
 }
 
-/// The others that answer. Together they could still be the cluster that is to be replaced. Errors:
-/// those of AdminClient::create; invalid_config, a server cannot be asked who it is.
-Result<std::vector<Server>> running(const std::vector<Server>& servers, const TlsFlags& tls) {
-  PROA_TRY(const auto client, AdminClient::create({}, tls.options()));
+/// Refuses if one of `servers` may run. Together they could still be the cluster that is to be
+/// replaced.
+Exit refuse_unless_stopped(const std::vector<Server>& servers, const TlsFlags& tls) {
+  const auto client = AdminClient::create({}, tls.options());
+  if (!client) return report(client.error());
+  const auto plain = AdminClient::create({});
+  if (!plain) return report(plain.error());
   std::vector<ServerAddress> addresses;
   for (const Server& server : servers)
     addresses.push_back(server.address);
-  const auto statuses = client->statuses(addresses);
-  std::vector<Server> found;
+  const auto statuses = (*client)->statuses(addresses);
+  // A server also gives no status if TLS fails, or while it starts, is frozen or has no files left.
+  const std::vector<bool> listens = (*plain)->accept_connections(addresses);
+  std::vector<Server> running;
   for (std::size_t which = 0; which < servers.size(); ++which) {
-    if (!statuses[which] && statuses[which].error().code == Errc::unsupported_protocol) {
-      return refused(Errc::invalid_config,
-                     "a process at " + addresses[which].value +
-                         " does not say who it is, and may be a member that still runs; stop it "
-                         "or, if the servers use TLS, give --tls");
-    }
-    if (statuses[which] && statuses[which]->id == servers[which].id)
-      found.push_back(servers[which]);
+    const auto& status = statuses[which];
+    if (status && status->id == servers[which].id) running.push_back(servers[which]);
+    if (status || !listens[which] || status.error().code == Errc::protocol_error) continue;
+    const std::string& why = status.error().detail;
+    return report(Exit::usage,
+                  "a process at " + addresses[which].value +
+                      " does not say who it is, and may be a member that still runs: " +
+                      why.substr(0, why.find("; ")),
+                  "stop it or, if the servers use TLS, give their files with --tls");
   }
-  return found;
+  if (running.empty()) return Exit::ok;
+  return report(Exit::refused, "other members still run: " + ids_of(running),
+                "see whether they have a quorum: proa status. If not, stop them first");
 }
 
 void show_plan(const server::Recovery& recovery, const Configuration& members,
@@ -126,16 +134,17 @@ Exit recover(const RecoverOptions& options) {
       return report(address.error());
   }
 
-  const auto alive = running(others(*recovery, *members), options.tls);
-  if (!alive) return report(alive.error());
-  if (!alive->empty()) {
-    return report(Exit::refused, "other members still run: " + ids_of(*alive),
-                  "see whether they have a quorum: proa status. If not, stop them first");
-  }
+  const std::vector<Server> stopped = others(*recovery, *members);
+  if (const Exit safe = refuse_unless_stopped(stopped, options.tls); safe != Exit::ok) return safe;
   show_plan(*recovery, *members, options.data);
-  if (!options.yes && !asks_for_yes()) {
-    return report(Exit::refused, "not confirmed; nothing was changed",
-                  "scripts confirm with --yes");
+  if (!options.yes) {
+    if (!asks_for_yes()) {
+      return report(Exit::refused, "not confirmed; nothing was changed",
+                    "scripts confirm with --yes");
+    }
+    // A member may have started while the question was open.
+    if (const Exit safe = refuse_unless_stopped(stopped, options.tls); safe != Exit::ok)
+      return safe;
   }
   if (const auto done = recovery->run(*members); !done) return report(done.error());
   line("recovered; start it with proa serve as before, with any new addresses in --cluster");

@@ -291,6 +291,12 @@ class Lagging(MembershipTest):
         self.assertIn("DEGRADED   2/3 voters, survives 0 failures", status)
         self.assertRegex(status, r"n3 +follower +behind")
 
+        for name in ("n1", "n2"):
+            cluster.kill(name)
+        for name in ("n1", "n2"):  # the command begins before their election
+            cluster.start(name, "--heartbeat", "2s", "--election", "2s").wait_line("ready")
+        self.assertIn("n3 lags", cluster.change("member", "remove", "n2").stderr)
+
     def test_info_counts_only_the_followers_that_answer(self) -> None:
         cluster = self.cluster()
         cluster.start_all()
@@ -325,6 +331,29 @@ class ListOfOne(MembershipTest):
         cluster.members.reverse()  # commands ask a member first
         self.change(cluster, "add", f"127.0.0.1:{cluster.member('n1').peers}")
         self.assertEqual(self.until_answered(cluster.client("n1"), "GET", "k"), "v")
+
+
+class OtherClusterAtAnAddress(MembershipTest):
+    def setUp(self) -> None:
+        self.ours = self.with_a_key()
+        self.ours.kill("n3")
+        self.theirs = self.cluster(size=1)
+        self.move(self.theirs, "n1", self.ours.member("n3").peers)
+        for _ in range(6):  # each start raises its term
+            self.theirs.close()
+            self.theirs.start_all()
+            self.until_answered(self.theirs.client("n1"), "SET", "k", "theirs")
+
+    def test_the_status_is_that_of_the_endpoint(self) -> None:
+        self.until_answered(self.ours.client("n1"), "SET", "k", "w")
+        self.assertIn("DEGRADED   2/3 voters", self.ours.run("status").stdout)
+
+    def test_a_backup_without_a_leader_is_not_taken_from_it(self) -> None:
+        self.ours.close()
+        self.ours.start("n1").wait_line("ready")
+        file = self.ours.directory / "backup"
+        self.assertIn("no leader", self.ours.run("backup", str(file)).stderr)
+        self.assertFalse(file.exists())
 
 
 class ExchangedAddresses(MembershipTest):

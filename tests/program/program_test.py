@@ -1018,6 +1018,24 @@ class Recovery(ProgramTest):
             cluster.start(name).wait_line("is a voter")
         self.assertIn("3/3 voters", cluster.run("status").stdout)
 
+    def test_a_member_that_is_frozen_or_starts_during_the_question_prevents_it(self):
+        cluster = self.cluster()
+        cluster.start_all()
+        FailingDisk.write_until_acknowledged(cluster.client("n1"), "k", "v")
+        cluster.kill("n1")
+        cluster.kill("n3")
+        command = [PROGRAM, "recover", cluster.member("n1").data]
+        cluster.running["n2"].signal(signal.SIGSTOP)
+        self.refused([*command, "--yes"], USAGE, "may be a member that still runs")
+        cluster.kill("n2")
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True) as recover:
+            self.assertIn("server", recover.stdout.readline())
+            cluster.start("n2").wait_line("ready")
+            _, said = recover.communicate("yes\n", timeout=WAIT)
+        self.assertEqual(recover.returncode, REFUSED, said)
+        self.assertIn("other members still run: n2", said)
+
     def test_a_peers_json_keeps_the_data_of_several_servers(self):
         cluster = self.cluster()
         cluster.start_all()

@@ -66,6 +66,45 @@ class Tls(ProgramTest):
                                           environment={"PROA_TLS": str(self.made / "n2")})
         self.assertEqual(by_environment.returncode, OK, by_environment.stderr)
 
+    def test_recover_does_not_take_members_with_other_certificates_for_stopped(self):
+        cluster = self.cluster_with_certificates()
+        cluster.start_all()
+        self.assertEqual(write(cluster.client("n1"), "k", "v"), "OK")
+        cluster.kill("n1")
+        other = self.directory / "other"
+        self.assertEqual(self.run_program("tls", "init", other, "--cluster", cluster.list).returncode, OK)
+        recover = ["recover", cluster.member("n1").data, "--yes", "--tls", other / "n1"]
+        self.refused([program_test.PROGRAM, *recover], USAGE, "may be a member that still runs",
+                     "is not signed by a CA in ")
+        cluster.kill("n2")
+        cluster.kill("n3")
+        self.assertEqual(self.run_program(*recover).returncode, OK)
+
+    def test_recover_with_certificates_finds_members_without_tls(self):
+        cluster = self.cluster()
+        self.init(cluster)
+        cluster.start_all()
+        self.assertEqual(write(cluster.client("n1"), "k", "v"), "OK")
+        cluster.kill("n1")
+        self.refused([program_test.PROGRAM, "recover", cluster.member("n1").data, "--yes", "--tls",
+                      self.made / "n1"], USAGE, "may be a member that still runs")
+
+    def test_the_ca_is_replaced_in_the_steps_of_the_manual(self):
+        cluster = self.cluster_with_certificates()
+        cluster.start_all()
+        new = self.directory / "new"
+        self.assertEqual(self.run_program("tls", "init", new, "--cluster", cluster.list).returncode, OK)
+        both = (self.made / "ca.crt").read_text() + (new / "ca.crt").read_text()
+        steps = [lambda name: (self.made / name / "ca.crt").write_text(both),
+                 lambda name: [shutil.copy(file, self.made / name) for file in (new / name).glob("tls.*")],
+                 lambda name: shutil.copy(new / name / "ca.crt", self.made / name)]
+        for step in steps:
+            for name in ("n1", "n2", "n3"):
+                step(name)
+                cluster.kill(name)  # so that it needs new connections
+                cluster.start(name).wait_line("ready")
+                self.assertEqual(write(cluster.client(name), "k", name), "OK")
+
     def test_running_servers_use_renewed_certificates(self):
         cluster = self.cluster_with_certificates()
         cluster.start_all()
