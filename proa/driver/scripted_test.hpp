@@ -218,7 +218,7 @@ class ScriptedSnapshots final : public SnapshotStore {
   Result<void> open() override { return {}; }
   Result<std::unique_ptr<SnapshotSink>> create(const SnapshotMeta& meta) override {
     PROA_TRY(std::unique_ptr<SnapshotSink> sink, store_.create(meta));
-    return std::make_unique<Sink>(std::move(sink), close_fails);
+    return std::make_unique<Sink>(std::move(sink), *this);
   }
   Result<std::vector<SnapshotMeta>> list() const override { return store_.list(); }
   Result<OpenSnapshot> open(const std::string& id) const override {
@@ -234,6 +234,7 @@ class ScriptedSnapshots final : public SnapshotStore {
   void break_newest_after_opening() { broken_ = list()->front().id; }
 
   std::optional<Error> close_fails;
+  std::size_t closes = 0;  ///< that would remove old snapshots
 
  private:
   struct BrokenSource final : ByteSource {
@@ -243,11 +244,15 @@ class ScriptedSnapshots final : public SnapshotStore {
   };
   class Sink final : public SnapshotSink {
    public:
-    Sink(std::unique_ptr<SnapshotSink> sink, const std::optional<Error>& close_fails)
-        : sink_(std::move(sink)), close_fails_(close_fails) {}
+    Sink(std::unique_ptr<SnapshotSink> sink, ScriptedSnapshots& store)
+        : sink_(std::move(sink)), store_(store) {}
     Result<void> write(ByteView bytes) override { return sink_->write(bytes); }
     Result<void> close() override {
-      if (close_fails_) return fail(*close_fails_);
+      ++store_.closes;
+      return close_and_keep_old();
+    }
+    Result<void> close_and_keep_old() override {
+      if (store_.close_fails) return fail(*store_.close_fails);
       return sink_->close();
     }
     Result<void> cancel() override { return sink_->cancel(); }
@@ -255,7 +260,7 @@ class ScriptedSnapshots final : public SnapshotStore {
 
    private:
     std::unique_ptr<SnapshotSink> sink_;
-    const std::optional<Error>& close_fails_;
+    ScriptedSnapshots& store_;
   };
 
   MemorySnapshotStore store_;

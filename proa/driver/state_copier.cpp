@@ -54,8 +54,14 @@ void StateCopier::end(Result<void> result) {
 }
 
 Result<std::string> StateCopier::close() {
-  PROA_TRY(sink_->close());
+  PROA_TRY(sink_->close_and_keep_old());
   return sink_->id();
+}
+
+void StateCopier::remove_old() {
+  snapshot_lane_.post([self = shared_from_this()] {
+    if (self->sink_ != nullptr) (void)self->sink_->close();  // a second close does not fail
+  });
 }
 
 void StateCopier::cancel() {

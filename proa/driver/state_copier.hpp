@@ -28,6 +28,8 @@ class StateCopier : public std::enable_shared_from_this<StateCopier> {
   /// Makes the copied state durable. On the loop, with one sync of at most
   /// FileSnapshotStore::kSyncBytes.
   Result<std::string> close();
+  /// After close(): removes old snapshots, on the lane. Otherwise the next snapshot does that.
+  void remove_old();
   /// Removes the written part, on the lane. `copied` is not called after this.
   void cancel();
 

@@ -72,6 +72,7 @@ void UserRestore::on_restored(const core::RestoreOrder& order, const std::string
   if (still_leads(order)) aborted.outcome = Outcome::not_executed;
   around_.callers.fail_entries_up_to(order.last.index, aborted);
   around_.callers.applied_up_to(order.last.index);
+  if (running_ && running_->id == order.id) running_->copier->remove_old();
   around_.turn.step(core::RestoreEnded{.id = order.id});
 }
 

@@ -81,6 +81,21 @@ TEST_F(UserRestoreOfALeader, StoresTheStateTellsTheCoreAndRestoresTheStateMachin
   EXPECT_FALSE(restore.busy());
 }
 
+// That takes seconds for a large one, and the loop must send heartbeats.
+TEST_F(UserRestoreOfALeader, RemovesOldSnapshotsOnTheLane) {
+  start(10);
+  restore.copy(order());
+  settle();
+  runtime->block_lane_until(Lane::snapshot, runtime->now() + std::chrono::hours{1});
+  applier.start_next();
+  settle();
+  EXPECT_EQ(applier.applied(), LogIndex{51});
+  EXPECT_EQ(snapshots->closes, 0U);
+  runtime->block_lane_until(Lane::snapshot, runtime->now());
+  settle();
+  EXPECT_EQ(snapshots->closes, 1U);
+}
+
 TEST_F(UserRestoreOfALeader, FailsTheCallersWhoseCommandsTheStateReplaces) {
   add_entry(2, "change");
   add_entry(3, "command");

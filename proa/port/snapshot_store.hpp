@@ -11,7 +11,8 @@
 
 namespace proa {
 
-/// A new snapshot. Blocking. Threads: the snapshot lane; for Raft::restore the loop calls close.
+/// A new snapshot. Blocking. Threads: the snapshot lane; for Raft::restore the loop calls
+/// close_and_keep_old.
 class SnapshotSink {
  public:
   virtual ~SnapshotSink() = default;  ///< cancels, unless closed or cancelled
@@ -20,6 +21,8 @@ class SnapshotSink {
   /// succeeds. After an error with Outcome::not_executed the snapshot is gone for good; after any
   /// other error it may appear at the next start.
   virtual Result<void> close() = 0;
+  /// As close, but leaves the removal of old snapshots, which may take seconds, to a later close.
+  virtual Result<void> close_and_keep_old() { return close(); }
   virtual Result<void> cancel() = 0;  ///< removes the unfinished snapshot
   virtual const std::string& id() const = 0;
 };

@@ -218,14 +218,21 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
   }
 
   Result<void> close() override {
+    PROA_TRY(close_and_keep_old());
+    if (!std::exchange(keeps_old_, false)) return {};
+    // This snapshot is stored; after an error the next create tries again.
+    if (const auto stored = folder_->list_all()) (void)folder_->remove_old(*stored);
+    return {};
+  }
+
+  Result<void> close_and_keep_old() override {
     if (std::exchange(ended_, true)) return {};
     if (auto published = publish(); !published) {
       state_.reset();
       (void)folder_->remove(unfinished_);  // report the first error
       return published;
     }
-    // This snapshot is stored; after an error the next create tries again.
-    if (const auto stored = folder_->list_all()) (void)folder_->remove_old(*stored);
+    keeps_old_ = true;
     return {};
   }
 
@@ -273,6 +280,7 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
   std::uint64_t crc_ = 0;
   std::uint64_t synced_ = 0;
   bool ended_ = false;
+  bool keeps_old_ = false;
 };
 
 FileSnapshotStore::FileSnapshotStore(std::shared_ptr<FileSystem> files,

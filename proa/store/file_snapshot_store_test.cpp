@@ -255,6 +255,13 @@ TEST(FileSnapshotStore, KeepsRetainSnapshotsAndRemovesTheOldest) {
   ASSERT_TRUE(save(snapshots, meta_at(2, 11), "newest"));
   EXPECT_EQ(ids_of(snapshots), (std::vector<std::string>{"2-11-1000", "2-10-1000"}));
   EXPECT_EQ(files->list(kDirectory + "/snapshots").value().size(), 2U);
+
+  const auto sink = snapshots.create(meta_at(2, 12)).value();
+  ASSERT_TRUE(sink->close_and_keep_old());
+  EXPECT_EQ(ids_of(snapshots), (std::vector<std::string>{"2-12-1000", "2-11-1000"}));
+  EXPECT_EQ(files->list(kDirectory + "/snapshots").value().size(), 3U);
+  ASSERT_TRUE(sink->close());
+  EXPECT_EQ(files->list(kDirectory + "/snapshots").value().size(), 2U);
 }
 
 // A crash came before the oldest was removed. A disk for three snapshots has no room for a fourth.

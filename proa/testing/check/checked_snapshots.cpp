@@ -22,23 +22,29 @@ class CheckedSink final : public SnapshotSink {
     return inner_->write(bytes);
   }
   Result<void> close() override {
+    return is_stored_ ? inner_->close() : store(&SnapshotSink::close);
+  }
+  Result<void> close_and_keep_old() override { return store(&SnapshotSink::close_and_keep_old); }
+  Result<void> cancel() override { return inner_->cancel(); }
+  const std::string& id() const override { return inner_->id(); }
+
+ private:
+  Result<void> store(Result<void> (SnapshotSink::*closing)()) {
     if (invariants_->is_users_restore(server_, meta_)) {
       PROA_TRY(ask_hook());
     } else {
       invariants_->snapshot_write_ends(server_, meta_);
       if (is_from_outside_ && hooks_->installs) hooks_->installs();
     }
-    PROA_TRY(inner_->close());
+    PROA_TRY((*inner_.*closing)());
+    is_stored_ = true;
     invariants_->snapshot_stored(server_, meta_, hooks_->states_are_equal ? state_.value() : 0);
     if (Journal* journal = invariants_->journal()) {
       journal->add(Happening::persists, server_, "snapshot up to " + to_string(meta_.last));
     }
     return {};
   }
-  Result<void> cancel() override { return inner_->cancel(); }
-  const std::string& id() const override { return inner_->id(); }
 
- private:
   Result<void> ask_hook() {
     if (!hooks_->restores || hooks_->restores(meta_.last.index)) return {};
     (void)inner_->cancel();  // the error below is the one that matters
@@ -52,6 +58,7 @@ class CheckedSink final : public SnapshotSink {
   bool is_from_outside_;
   const SnapshotHooks* hooks_;
   StateHash state_;
+  bool is_stored_ = false;
 };
 
 }  // namespace
