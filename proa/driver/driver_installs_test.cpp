@@ -154,6 +154,16 @@ TEST_F(DriverInstalls, AreCancelledWhenNoDataArrives) {
   EXPECT_EQ(stored(), 0U);
 }
 
+// This server may write a large snapshot of its own.
+TEST_F(DriverInstalls, WaitForABusySnapshotLane) {
+  runtime->block_lane_until(Lane::snapshot, scheduler.now() + 3 * SnapshotReceiver::kSilenceMax);
+  const auto state = receive_snapshot({{2}, {9}}, 12);
+  state->try_push(chunk_of(12));
+  state->finish({});
+  run_for(4 * SnapshotReceiver::kSilenceMax);
+  EXPECT_EQ(stored(), 1U);
+}
+
 TEST_F(DriverInstalls, AreCancelledWhenTheServerStops) {
   const auto state = receive_snapshot({{2}, {9}}, 12);
   state->try_push(chunk_of(5));

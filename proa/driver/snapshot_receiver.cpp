@@ -88,9 +88,10 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
 SnapshotReceiver::SnapshotReceiver(SnapshotReceiverParts parts, LaneExecutor& snapshot_lane,
                                    IncomingSnapshot incoming)
     : parts_(std::move(parts)),
+      snapshot_lane_(snapshot_lane),
       incoming_(std::move(incoming)),
       storing_(std::make_shared<Storing>(snapshot_lane, parts_.snapshots, incoming_)),
-      timer_(parts_.runtime, [this] { check_progress(); }) {}
+      timer_(parts_.runtime, [this] { check_after_lane(); }) {}
 
 SnapshotReceiver::~SnapshotReceiver() {
   lifetime_.end();
@@ -113,7 +114,14 @@ LongWork SnapshotReceiver::progress() const {
           .total = incoming_.request.snapshot.size};
 }
 
+/// Bytes that have arrived may wait for the lane, which may write a snapshot of this server.
+void SnapshotReceiver::check_after_lane() {
+  snapshot_lane_.post(
+      lane_task(parts_.runtime, [] {}, lifetime_.guard([this] { check_progress(); })));
+}
+
 void SnapshotReceiver::check_progress() {
+  if (incoming_.state->stopped()) return;
   const std::uint64_t received = storing_->received();
   if (received == received_) {
     return stop({.code = Errc::peer_unreachable,

@@ -49,9 +49,11 @@ class SnapshotReceiver {
 
  private:
   class Storing;
+  void check_after_lane();
   void check_progress();
 
   SnapshotReceiverParts parts_;
+  LaneExecutor& snapshot_lane_;
   IncomingSnapshot incoming_;
   std::shared_ptr<Storing> storing_;
   DeadlineTimer timer_;
