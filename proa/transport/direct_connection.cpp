@@ -37,10 +37,12 @@ void DirectConnection::answer(std::uint64_t number, Result<Reply> reply) {
     Waiting first = std::move(waiting_.front());
     waiting_.pop_front();
     ++first_number_;
+    // The timer may be too late for the next request.
+    if (first.limit > options_.request_limit) runtime_->cancel_timer(std::exchange(limit_, {}));
     first.done(std::move(*first.reply));
   }
   answering_ = false;
-  if (waiting_.empty()) runtime_->cancel_timer(std::exchange(limit_, {}));
+  waiting_.empty() ? runtime_->cancel_timer(std::exchange(limit_, {})) : arm_limit();
   tell_writable();
 }
 

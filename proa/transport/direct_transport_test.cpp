@@ -210,6 +210,20 @@ TEST_F(DirectTransports, GiveASnapshotTheLimitForEachOfItsChunks) {
   EXPECT_TRUE(heard.starts_with("no answer within 40")) << heard;
 }
 
+TEST_F(DirectTransports, GiveASmallSnapshotAfterALargeOneItsOwnLimit) {
+  to_b->send_snapshot({.snapshot = {.size = 8 * BytePipe::kChunkBytes}},
+                      std::make_shared<BytePipe>(), [](const Result<Reply>&) {});
+  to_b->send_snapshot({}, std::make_shared<BytePipe>(),
+                      [this](const Result<Reply>& reply) { heard = reply.error().detail; });
+  a.flush();
+  deliver(0);
+  run();
+  answer(0, 1);
+  deliver(2);
+  run(6s);
+  EXPECT_TRUE(heard.starts_with("no answer within 5")) << heard;
+}
+
 TEST_F(DirectTransports, EndTheReceiversStreamWithAnErrorWhenTheSenderIsDestroyed) {
   const auto state = std::make_shared<BytePipe>();
   to_b->send_snapshot({}, state, [this](Result<Reply>) { heard += "answered "; });
