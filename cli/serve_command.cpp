@@ -47,14 +47,12 @@ class ServeCommand {
  public:
   ServeCommand(const server::Settings& settings, server::ServerProcess& process,
                ReopenableLogger& logger)
-      : settings_(settings),
-        process_(process),
-        logger_(logger),
-        signals_(*context_, SIGTERM, SIGINT, SIGHUP) {}
+      : settings_(settings), process_(process), logger_(logger), signals_(*context_, SIGHUP) {}
 
   Exit run() {
     await_signal();
     if (process_.needs_bootstrap()) {
+      catch_stop_signals();
       const auto begun =
           process_.bootstrap([this, context = context_](Result<server::BootstrapResult> result) {
             post(*context, [this, result = std::move(result)] { on_bootstrap(result); });
@@ -69,6 +67,12 @@ class ServeCommand {
   }
 
  private:
+  /// Until then end_at_once_on_a_signal applies: a start may restore a snapshot for minutes.
+  void catch_stop_signals() {
+    signals_.add(SIGTERM);
+    signals_.add(SIGINT);
+  }
+
   void await_signal() {
     signals_.async_wait([this](const boost::system::error_code& error, int number) {
       if (error) return;
@@ -95,6 +99,7 @@ class ServeCommand {
       post(*context, [this, why = std::move(why)] { on_failure(why); });
     });
     if (!started) return end(report_stop(started.error()));
+    catch_stop_signals();
     line("ready");
     // `systemctl restart` returns then, and the operator may stop the next server.
     process_.when_caught_up([this, context = context_] {
@@ -130,9 +135,10 @@ class ServeCommand {
     limit_.expires_after(settings_.stop_limit);
     limit_.async_wait([this](const boost::system::error_code& error) {
       if (error) return;
-      end(report(Exit::failed,
-                 "the server did not stop within --stop-timeout " + to_string(settings_.stop_limit),
-                 "some clients got no answer; a longer --stop-timeout gives them more time"));
+      end(report(
+          Exit::failed,
+          "the server did not stop within --stop-timeout " + to_string(settings_.stop_limit),
+          "what it has acknowledged is stored; its log may name a slow disk or a large snapshot"));
     });
     process_.stop(settings_.stop_limit / 2,
                   [this, context = context_] { post(*context, [this] { end(exit_); }); });

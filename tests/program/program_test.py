@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import pty
+import re
 import resource
 import select
 import shutil
@@ -312,6 +313,21 @@ class Signals(ProgramTest):
                 server.signal(signal.SIGHUP)
                 server.signal(number)
                 self.assertEqual(server.wait_exit(), OK, server.output())
+
+    def test_a_signal_ends_a_server_that_restores_its_snapshot(self):
+        cluster = self.cluster(size=1)
+        cluster.start_all()
+        FailingDisk.write_until_acknowledged(cluster.client("n1"), "k", "v")
+        self.assertEqual(cluster.run("snapshot").returncode, OK)
+        self.assertEqual(cluster.stop("n1"), OK)
+        [state] = cluster.member("n1").data.glob("snapshots/*/state.bin")
+        state.unlink()
+        os.mkfifo(state)  # the server waits when it opens it
+        server = cluster.start("n1")
+        status = pathlib.Path(f"/proc/{server.child.pid}/status")
+        while not int(re.search(r"SigCgt:\s*(\w+)", status.read_text())[1], 16) & 1 << signal.SIGHUP - 1:
+            self.assertIsNone(server.child.poll())  # it catches SIGHUP just before it starts Raft
+        self.assertEqual(cluster.stop("n1"), OK)
 
     def test_systemd_is_told_when_a_server_is_ready_and_when_it_stops(self):
         path = self.directory / "notify"
