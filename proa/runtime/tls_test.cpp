@@ -41,6 +41,10 @@ class AwaitedLog final : public Logger {
     text_.append(text).append("\n");
     changed_.notify_all();
   }
+  void clear() {
+    const std::lock_guard lock(mutex_);
+    text_.clear();
+  }
   /// All lines, once one of them contains `text`.
   std::string wait_for(const std::string& text) {
     std::unique_lock lock(mutex_);
@@ -360,6 +364,26 @@ TEST_F(Tls, KeepsItsCertificateUntilItsCaFileAcceptsTheChangedOne) {
 
   TlsTestFiles::put(files.ca_file, ca_.certificate + other_ca_.certificate);
   log_->wait_for("new connections use the changed ");
+}
+
+TEST_F(Tls, TakesANewCaInThreeSteps) {
+  const TlsOptions files = good("n1");
+  layer_ = layer_with(files);
+  const auto wait_until_used = [this] {
+    log_->wait_for("new connections use the changed ");
+    log_->clear();
+  };
+  TlsTestFiles::put(files.ca_file, ca_.certificate + other_ca_.certificate);
+  wait_until_used();
+  const CertifiedKey next =
+      make_server_certificate(other_ca_, {.name = "n1", .hosts = {"127.0.0.1"}}).value();
+  TlsTestFiles::put(files.certificate_file, next.certificate);
+  TlsTestFiles::put(files.key_file, next.key);
+  wait_until_used();
+  TlsTestFiles::put(files.ca_file, other_ca_.certificate);
+  wait_until_used();
+  dialler_ = layer_with(files_.write("n2", other_ca_, {.name = "n2"}));
+  connect();
 }
 
 TEST_F(Tls, FilesThatCannotBeUsedAreNamed) {

@@ -12,7 +12,7 @@
 
 namespace proa::server {
 
-/// A few milliseconds, see kv::work_max_of. The last query of a step may exceed it.
+/// A few milliseconds, see kv::work_max_of. The last query of answer_some may exceed it.
 constexpr std::size_t kStepWorkMax = std::size_t{1} << 20;
 
 /// The replies to the first reads of a batch.
