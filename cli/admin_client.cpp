@@ -16,6 +16,9 @@ constexpr Duration kStatusLimit = 2s;
 /// The next endpoint is asked after this time without an answer.
 constexpr Duration kEndpointPause = 200ms;
 constexpr Duration kChangeLimit = 30s;
+constexpr Duration kLongCallLimit = 24h;
+constexpr Duration kLongCallSilence = 10min;
+constexpr Duration kLongCallPause = 10s;  ///< between two status calls
 constexpr Duration kLeaderLimit = 10s;
 constexpr Duration kLeaderPause = 200ms;
 
@@ -30,6 +33,16 @@ Result<server::ServerStatus> status_in(const Result<SharedBytes>& answer) {
   return server::decode_status(*answer);
 }
 
+bool has_members(const server::ServerStatus& status) {
+  return !status.raft.latest_configuration.configuration.empty();
+}
+
+Result<server::ServerStatus> unless_foreign(Result<server::ServerStatus> status,
+                                            const std::optional<server::ServerStatus>& known) {
+  if (!status || !known || !has_members(*status) || share_a_cluster(*known, *status)) return status;
+  return refused(Errc::peer_unreachable, status->id.value + " of another cluster answers");
+}
+
 bool is_open(const std::shared_future<Answer>& call) {
   return call.wait_for(0s) != std::future_status::ready;
 }
@@ -37,7 +50,7 @@ bool is_open(const std::shared_future<Answer>& call) {
 bool knows_members(const std::shared_future<Answer>& call) {
   if (is_open(call)) return false;
   const auto& status = call.get().status;
-  return status && !status->raft.latest_configuration.configuration.empty();
+  return status && has_members(*status);
 }
 
 /// Replaces the error of a status call if the address is one for Redis clients.
@@ -113,6 +126,18 @@ Result<SharedBytes> AdminClient::call(const ServerAddress& to, server::CallKind 
   return promise.get_future().get();
 }
 
+Result<SharedBytes> AdminClient::long_call(const ServerAddress& to, server::CallKind kind,
+                                           const SharedBytes& body) {
+  std::promise<Result<SharedBytes>> promise;
+  auto answer = promise.get_future();
+  begin(to, kind, body, kLongCallLimit,
+        [&promise](Result<SharedBytes> result) { promise.set_value(std::move(result)); });
+  // A status call without an answer ends the connection, and so the long call.
+  while (answer.wait_for(kLongCallPause) != std::future_status::ready)
+    (void)call(to, server::CallKind::status, {}, kLongCallSilence);
+  return answer.get();
+}
+
 /// Ends the open calls to `to`. If one of them timed out later, it would also end newer calls.
 void AdminClient::close(const ServerAddress& to) {
   Fn<void()> end = [&] { clients_.erase(to); };
@@ -141,9 +166,10 @@ Result<server::ServerStatus> AdminClient::any_status() {
     std::promise<Answer> promise;
     calls.push_back(promise.get_future().share());
     begin(endpoint, server::CallKind::status, {}, kStatusLimit,
-          [promise = std::move(promise), runtime = runtime_.get(),
-           began = now()](const Result<SharedBytes>& answer) mutable {
-            promise.set_value({.status = status_in(answer), .took = runtime->now() - began});
+          [promise = std::move(promise), runtime = runtime_.get(), began = now(),
+           known = known_](const Result<SharedBytes>& answer) mutable {
+            promise.set_value({.status = unless_foreign(status_in(answer), known),
+                               .took = runtime->now() - began});
           });
   };
   while (true) {
@@ -154,7 +180,8 @@ Result<server::ServerStatus> AdminClient::any_status() {
       }
       const auto endpoint = endpoints_.begin() + (found - calls.begin());
       std::rotate(endpoints_.begin(), endpoint, endpoint + 1);
-      return found->get().status;
+      known_ = *found->get().status;
+      return *known_;
     }
     if (calls.size() < endpoints_.size()) {
       ask({endpoints_[calls.size()]});

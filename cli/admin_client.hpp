@@ -46,6 +46,10 @@ class AdminClient {
   Instant now() const { return runtime_->now(); }
   Result<SharedBytes> call(const ServerAddress& to, server::CallKind kind, const SharedBytes& body,
                            Duration limit);
+  /// For work that grows with the data. Waits up to a day, while the server answers each status
+  /// call within 10 minutes.
+  Result<SharedBytes> long_call(const ServerAddress& to, server::CallKind kind,
+                                const SharedBytes& body);
   /// Sends a call to the leader, again if the leadership changes within 30 s. Errors: those of
   /// wait_for_leader and of the call.
   Result<SharedBytes> call_leader(server::CallKind kind, const SharedBytes& body);
@@ -64,6 +68,7 @@ class AdminClient {
   std::shared_ptr<AsioRuntime> runtime_;
   std::shared_ptr<StreamLayer> streams_;
   std::vector<std::string> endpoints_;
+  std::optional<server::ServerStatus> known_ = {};  ///< the last result of any_status with members
   std::map<ServerAddress, std::unique_ptr<CallClient>> clients_ = {};  ///< used on the loop
 };
 

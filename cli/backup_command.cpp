@@ -17,8 +17,6 @@ using server::CallKind;
 
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 constexpr Duration kPieceLimit = 60s;
-/// The leader takes a snapshot for a backup, and sends one to a majority for a restore.
-constexpr Duration kSnapshotLimit = 600s;
 
 /// Shows on a terminal how much is done.
 class Progress {
@@ -47,8 +45,7 @@ class Progress {
 
 Result<BackupMeta> back_up(AdminClient& client, const std::string& path) {
   PROA_TRY(const Server leader, client.wait_for_leader());
-  PROA_TRY(const SharedBytes begun,
-           client.call(leader.address, CallKind::backup, {}, kSnapshotLimit));
+  PROA_TRY(const SharedBytes begun, client.long_call(leader.address, CallKind::backup, {}));
   CallReader reader{begun};
   const std::uint64_t id = reader.u64();
   BackupMeta meta;
@@ -138,8 +135,7 @@ Exit run_restore(const ClusterOptions& options, const std::string& path, bool ye
     }
     const auto last = upload(client, *file);
     if (!last) return report(last.error());
-    const auto done =
-        client.call(last->leader, CallKind::restore_piece, last->body, kSnapshotLimit);
+    const auto done = client.long_call(last->leader, CallKind::restore_piece, last->body);
     if (!done)
       return report_change(done.error(),
                            "keep clients away, start every server, then run proa restore again");
@@ -153,7 +149,7 @@ Exit run_snapshot(const ClusterOptions& options, const std::string& name) {
     const auto chosen = name.empty() ? client.wait_for_leader() : view.find(name);
     if (!chosen && name.empty()) return report(chosen.error(), Exit::no_leader);
     if (!chosen) return report_not_found(chosen.error());
-    const auto answer = client.call(chosen->address, CallKind::snapshot, {}, kSnapshotLimit);
+    const auto answer = client.long_call(chosen->address, CallKind::snapshot, {});
     const std::string& id = chosen->id.value;
     if (!answer && answer.error().code == Errc::nothing_new_to_snapshot) {
       line(options.json ? json::serialize(json::object{{"done", "nothing new"}, {"id", id}})

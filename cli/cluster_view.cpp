@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <utility>
 
 #include "server/admin/identity.hpp"
@@ -25,6 +26,26 @@ const server::ServerStatus& newest(const std::vector<const server::ServerStatus*
     return std::pair{raft.role == Role::leader && raft.term == term,
                      raft.latest_configuration.index};
   });
+}
+
+using Answers = std::map<ServerAddress, Result<server::ServerStatus>>;
+
+/// Asks the members that `listing` names and `answers` lacks. Returns the new answers that come
+/// from its cluster.
+std::vector<const server::ServerStatus*> ask_members(AdminClient& client,
+                                                     const server::ServerStatus& listing,
+                                                     Answers& answers) {
+  std::vector<ServerAddress> addresses;
+  for (const Server& server : listing.raft.latest_configuration.configuration.servers)
+    if (!answers.contains(server.address)) addresses.push_back(server.address);
+  auto statuses = client.statuses(addresses);
+  std::vector<const server::ServerStatus*> added;
+  for (std::size_t which = 0; which < addresses.size(); ++which) {
+    const auto& status =
+        answers.emplace(addresses[which], std::move(statuses[which])).first->second;
+    if (status && share_a_cluster(listing, *status)) added.push_back(&*status);
+  }
+  return added;
 }
 
 const Status& status_of_leader(const ClusterView& view) {
@@ -113,15 +134,17 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
   if (first.phase == server::ServerStatus::Phase::bootstrapping) return view;
   view.waits_for.clear();
 
-  std::vector<ServerAddress> addresses;
-  for (const Server& server : first.raft.latest_configuration.configuration.servers)
-    addresses.push_back(server.address);
-  const auto statuses = client.statuses(addresses);
+  Answers answers;
   std::vector<const server::ServerStatus*> known{&first};
-  for (const auto& status : statuses)
-    if (status && share_a_cluster(first, *status)) known.push_back(&*status);
-  for (const server::ServerStatus* status : known)
-    add_to(view, *status);
+  add_to(view, first);
+  // The endpoint may not know the newest members, and one of them may lead.
+  for (int round = 0; round < 2; ++round) {
+    const server::ServerStatus& listing = newest(known, view.term);
+    for (const server::ServerStatus* status : ask_members(client, listing, answers)) {
+      known.push_back(status);
+      add_to(view, *status);
+    }
+  }
   const Status& source = newest(known, view.term).raft;
   const ConfigurationAt& configuration = source.latest_configuration;
   view.configuration_index = configuration.index;
@@ -129,14 +152,9 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
 
   for (const Server& server : configuration.configuration.servers) {
     MemberView member{.server = server, .unreachable = "not asked"};
-    for (std::size_t which = 0; which < addresses.size(); ++which) {
-      if (addresses[which] != server.address) continue;
-      if (statuses[which]) {
-        member.status = *statuses[which];
-        member.unreachable.clear();
-      } else {
-        member.unreachable = statuses[which].error().detail;
-      }
+    if (const auto answer = answers.find(server.address); answer != answers.end()) {
+      member.unreachable = answer->second ? "" : answer->second.error().detail;
+      if (answer->second) member.status = *answer->second;
     }
     const bool leads = member.has_own_data() && member.status->raft.role == Role::leader &&
                        member.status->raft.term == view.term;
@@ -148,10 +166,10 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
 }
 
 Result<ClusterView> look_after_election(AdminClient& client) {
-  constexpr int kAttempts = 200;
+  const Instant limit = client.now() + std::chrono::seconds{10};
   constexpr Duration kPause = std::chrono::milliseconds{50};
   Result<ClusterView> view = look_at_cluster(client);
-  for (int attempt = 1; view && !view->leader && attempt < kAttempts; ++attempt) {
+  while (view && !view->leader && client.now() < limit) {
     client.wait(kPause);
     view = look_at_cluster(client);
   }

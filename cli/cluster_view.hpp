@@ -51,7 +51,7 @@ bool diverges_from(const Status& leader, const Status& member);
 
 /// Errors: those of AdminClient::any_status.
 Result<ClusterView> look_at_cluster(AdminClient& client);
-/// Looks again until the view has a leader, 200 times within about 10 s.
+/// Looks again until the view has a leader, for up to 10 s.
 Result<ClusterView> look_after_election(AdminClient& client);
 
 /// The member follows a leader, and has on its disk the log that `leader` had.

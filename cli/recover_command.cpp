@@ -15,6 +15,7 @@ struct RecoverOptions {
   std::string data = {};
   std::string address = {};
   std::string peers = {};
+  std::vector<std::string> assume_stopped = {};  ///< addresses
   TlsFlags tls = {};
   bool yes = false;
 };
@@ -65,8 +66,8 @@ std::string ids_of(const std::vector<Server>& servers) {
 
 /// Refuses if one of `servers` may run. Together they could still be the cluster that is to be
 /// replaced.
-Exit refuse_unless_stopped(const std::vector<Server>& servers, const TlsFlags& tls) {
-  const auto client = AdminClient::create({}, tls.options());
+Exit refuse_unless_stopped(const std::vector<Server>& servers, const RecoverOptions& options) {
+  const auto client = AdminClient::create({}, options.tls.options());
   if (!client) return report(client.error());
   const auto plain = AdminClient::create({});
   if (!plain) return report(plain.error());
@@ -81,12 +82,16 @@ Exit refuse_unless_stopped(const std::vector<Server>& servers, const TlsFlags& t
     const auto& status = statuses[which];
     if (status && status->id == servers[which].id) running.push_back(servers[which]);
     if (status || !listens[which] || status.error().code == Errc::protocol_error) continue;
+    const std::string& address = addresses[which].value;
+    if (std::ranges::count(options.assume_stopped, address) > 0) continue;
     const std::string& why = status.error().detail;
-    return report(Exit::usage,
-                  "a process at " + addresses[which].value +
-                      " does not say who it is, and may be a member that still runs: " +
-                      why.substr(0, why.find("; ")),
-                  "stop it or, if the servers use TLS, give their files with --tls");
+    return report(
+        Exit::usage,
+        "a process at " + address +
+            " does not say who it is, and may be a member that still runs: " +
+            why.substr(0, why.find("; ")),
+        "stop it, or check --tls. If it is no member, such as a proxy, add --assume-stopped " +
+            address);
   }
   if (running.empty()) return Exit::ok;
   return report(Exit::refused, "other members still run: " + ids_of(running),
@@ -135,7 +140,7 @@ Exit recover(const RecoverOptions& options) {
   }
 
   const std::vector<Server> stopped = others(*recovery, *members);
-  if (const Exit safe = refuse_unless_stopped(stopped, options.tls); safe != Exit::ok) return safe;
+  if (const Exit safe = refuse_unless_stopped(stopped, options); safe != Exit::ok) return safe;
   show_plan(*recovery, *members, options.data);
   if (!options.yes) {
     if (!asks_for_yes()) {
@@ -143,8 +148,7 @@ Exit recover(const RecoverOptions& options) {
                     "scripts confirm with --yes");
     }
     // A member may have started while the question was open.
-    if (const Exit safe = refuse_unless_stopped(stopped, options.tls); safe != Exit::ok)
-      return safe;
+    if (const Exit safe = refuse_unless_stopped(stopped, options); safe != Exit::ok) return safe;
   }
   if (const auto done = recovery->run(*members); !done) return report(done.error());
   line("recovered; start it with proa serve as before, with any new addresses in --cluster");
@@ -168,6 +172,11 @@ void add_recover(CLI::App& app, Run& run) {
                    "several members, which all keep their data: a peers.json as of hashicorp/raft")
       ->type_name("FILE")
       ->excludes(address);
+  command
+      ->add_option("--assume-stopped", options->assume_stopped,
+                   "no member runs at this address, although it accepts connections")
+      ->type_name("HOST:PORT")
+      ->allow_extra_args(false);
   add_tls_flags(*command, options->tls);
   command->add_flag("--yes", options->yes, "do not ask");
   command->callback([&run, options] { run = [=] { return recover(*options); }; });

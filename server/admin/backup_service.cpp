@@ -125,8 +125,7 @@ void BackupService::open_newest(CallRespond respond) {
   auto open = [snapshots = snapshots_,
                newest = raft_.status().snapshot](Backup& backup) -> Result<SharedBytes> {
     PROA_TRY(const std::vector<SnapshotMeta> all, snapshots->list());
-    if (all.empty()) return fail(Errc::snapshot_not_found, "there is no snapshot");
-    if (all.front().last < newest) {  // the list leaves out what it cannot read
+    if (all.empty() || all.front().last < newest) {  // the list leaves out what it cannot read
       return fail(Errc::corrupt, "the leader's snapshot up to index " + to_string(newest.index) +
                                      " is damaged or missing; write a key, so that it takes a new "
                                      "one, and repeat the command");

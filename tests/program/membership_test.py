@@ -339,21 +339,57 @@ class OtherClusterAtAnAddress(MembershipTest):
         self.ours.kill("n3")
         self.theirs = self.cluster(size=1)
         self.move(self.theirs, "n1", self.ours.member("n3").peers)
+        self.endpoint = f"127.0.0.1:{self.ours.member('n1').peers}"
         for _ in range(6):  # each start raises its term
             self.theirs.close()
             self.theirs.start_all()
             self.until_answered(self.theirs.client("n1"), "SET", "k", "theirs")
 
+    def ask(self, *words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([PROGRAM, *words, "--endpoint", self.endpoint], capture_output=True, text=True,
+                              timeout=WAIT, check=False)
+
     def test_the_status_is_that_of_the_endpoint(self) -> None:
         self.until_answered(self.ours.client("n1"), "SET", "k", "w")
-        self.assertIn("DEGRADED   2/3 voters", self.ours.run("status").stdout)
+        self.assertIn("DEGRADED   2/3 voters", self.ask("status").stdout)
 
     def test_a_backup_without_a_leader_is_not_taken_from_it(self) -> None:
         self.ours.close()
         self.ours.start("n1").wait_line("ready")
         file = self.ours.directory / "backup"
-        self.assertIn("no leader", self.ours.run("backup", str(file)).stderr)
+        self.assertIn("no leader", self.ask("backup", str(file)).stderr)
         self.assertFalse(file.exists())
+
+    def test_a_restore_does_not_go_to_it_when_the_first_endpoint_has_stopped(self) -> None:
+        file = str(self.ours.directory / "backup")
+        self.assertEqual(self.ask("backup", file).returncode, OK)
+        endpoints = f"{self.endpoint},127.0.0.1:{self.ours.member('n3').peers}"
+        with subprocess.Popen([PROGRAM, "restore", file, "--endpoint", endpoints], text=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as restore:
+            assert restore.stdout is not None
+            restore.stdout.readline()
+            if "n2#" not in restore.stdout.readline():
+                restore.kill()
+                self.skipTest("n1 answered late, so the command shows the other cluster")
+            self.ours.close()
+            _, said = restore.communicate("yes\n", timeout=WAIT)
+        self.assertIn("of another cluster answers", said)
+        self.assertEqual(self.theirs.client("n1")("GET", "k"), "theirs")
+
+
+class OutdatedEndpoint(MembershipTest):
+    def test_a_leader_that_it_does_not_know_is_found(self) -> None:
+        cluster = self.cluster(size=4)
+        later = cluster.members.pop()
+        cluster.start_all()
+        self.change(cluster, "remove", self.id_of(cluster, "n3"))
+        removed = cluster.members.pop()
+        cluster.members.append(later)
+        cluster.start("n4").wait_line("is a voter")
+        self.assertEqual(cluster.change("leader", "transfer", "n4").returncode, OK)
+        shown = subprocess.run([PROGRAM, "status", "--endpoint", f"127.0.0.1:{removed.peers}"],
+                               capture_output=True, text=True, timeout=WAIT, check=False)
+        self.assertIn("3/3 voters", shown.stdout)
 
 
 class ExchangedAddresses(MembershipTest):

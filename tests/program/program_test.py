@@ -715,7 +715,8 @@ class Backup(ProgramTest):
         for value in ("old", "new"):
             FailingDisk.write_until_acknowledged(cluster.client("n1"), "k", value)
             self.assertEqual(cluster.run("snapshot").returncode, OK)
-        max(cluster.member("n1").data.glob("snapshots/*/meta.json")).write_text("damaged")
+        metas = cluster.member("n1").data.glob("snapshots/*/meta.json")
+        max(metas, key=lambda meta: json.loads(meta.read_text())["Index"]).write_text("damaged")
         file = self.directory / "backup"
         self.assertIn("is damaged or missing", cluster.run("backup", file).stderr)
         self.assertFalse(file.exists())
@@ -1043,6 +1044,8 @@ class Recovery(ProgramTest):
         command = [PROGRAM, "recover", cluster.member("n1").data]
         cluster.running["n2"].signal(signal.SIGSTOP)
         self.refused([*command, "--yes"], USAGE, "may be a member that still runs")
+        address = f"127.0.0.1:{cluster.member('n2').peers}"
+        self.refused([*command, "--assume-stopped", address], REFUSED, "not confirmed")
         cluster.kill("n2")
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               text=True) as recover:
