@@ -364,8 +364,9 @@ class OtherClusterAtAnAddress(MembershipTest):
         file = str(self.ours.directory / "backup")
         self.assertEqual(self.ask("backup", file).returncode, OK)
         endpoints = f"{self.endpoint},127.0.0.1:{self.ours.member('n3').peers}"
-        with subprocess.Popen([PROGRAM, "restore", file, "--endpoint", endpoints], text=True,
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as restore:
+        command = [PROGRAM, "restore", file, "--endpoint", endpoints]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True) as restore:
             assert restore.stdout is not None
             restore.stdout.readline()
             if "n2#" not in restore.stdout.readline():
