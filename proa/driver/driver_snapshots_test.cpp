@@ -89,21 +89,6 @@ TEST_F(DriverSnapshots, AreTakenOnRequestAndTheLogIsCompactedBehindThem) {
   EXPECT_EQ(listener->view.snapshot, (LogPosition{{2}, {3}}));
 }
 
-TEST_F(DriverSnapshots, ThatAreLargeAreNotFinishedWhenTheServerStops) {
-  fsm->state_bytes = std::size_t{1} << 20;
-  fsm->writes_twice = true;
-  become_leader();
-  commit_one();
-  runtime->block_lane_until(Lane::snapshot, scheduler.now() + 10ms);
-  take_snapshot();
-  settle();
-  EXPECT_EQ(journal.take(), "view");
-  Fn<void()> close = [this] { driver->close(); };
-  runtime->run_on_loop(close);
-  run_for(100ms);
-  EXPECT_EQ(stored(), 0U);
-}
-
 // Rewriting one large key must not fill the disk between two checks of the number of entries.
 TEST_F(DriverSnapshots, AreDueByBytesWithoutAWaitForTheInterval) {
   become_leader();

@@ -6,20 +6,13 @@
 namespace proa::driver {
 namespace {
 
-constexpr std::uint64_t kBytesPerCheck = std::uint64_t{1} << 20;
-
 /// What write_to gets. It keeps the first error.
 class WatchedSink final : public SnapshotSink {
  public:
-  WatchedSink(SnapshotSink& inner, Fn<void()> after_first_write, const Guarded<bool>* stops)
-      : inner_(inner), after_first_write_(std::move(after_first_write)), stops_(stops) {}
+  WatchedSink(SnapshotSink& inner, Fn<void()> after_first_write)
+      : inner_(inner), after_first_write_(std::move(after_first_write)) {}
 
   Result<void> write(ByteView bytes) override {
-    if (result_ && stops_ != nullptr && bytes_ >= next_check_) {
-      next_check_ = bytes_ + kBytesPerCheck;
-      if (stops_->copy())
-        result_ = fail(Errc::shutdown, "the server stops during snapshot " + id());
-    }
     bytes_ += bytes.size();
     if (result_) result_ = inner_.write(bytes);
     if (Fn<void()> call = std::exchange(after_first_write_, {})) call();
@@ -42,18 +35,16 @@ class WatchedSink final : public SnapshotSink {
  private:
   SnapshotSink& inner_;
   Fn<void()> after_first_write_;
-  const Guarded<bool>* stops_;
   Result<void> result_;
   std::uint64_t bytes_ = 0;
-  std::uint64_t next_check_ = kBytesPerCheck;
   bool is_closed_ = false;
 };
 
 }  // namespace
 
 Result<std::uint64_t> write_snapshot(Fsm::Snapshot& state, SnapshotSink& sink,
-                                     Fn<void()> after_first_write, const Guarded<bool>* stops) {
-  WatchedSink watched{sink, std::move(after_first_write), stops};
+                                     Fn<void()> after_first_write) {
+  WatchedSink watched{sink, std::move(after_first_write)};
   Result<void> written = state.write_to(watched);
   if (written) written = watched.result();
   if (!written) {

@@ -3,7 +3,6 @@
 #include <cstdint>
 
 #include "proa/base/fn.hpp"
-#include "proa/base/guarded.hpp"
 #include "proa/base/result.hpp"
 #include "proa/port/fsm.hpp"
 #include "proa/port/snapshot_store.hpp"
@@ -12,10 +11,8 @@ namespace proa::driver {
 
 /// Writes the state to the sink and returns its bytes. The caller then closes the sink. After a
 /// cancel or an error of the sink this fails, whatever write_to returns: the log would otherwise be
-/// compacted without a snapshot. Once `stops` is true, the sink fails within a further MiB.
-/// Blocking.
+/// compacted without a snapshot. Blocking.
 Result<std::uint64_t> write_snapshot(Fsm::Snapshot& state, SnapshotSink& sink,
-                                     Fn<void()> after_first_write = {},
-                                     const Guarded<bool>* stops = nullptr);
+                                     Fn<void()> after_first_write = {});
 
 }  // namespace proa::driver

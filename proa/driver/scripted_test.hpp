@@ -299,7 +299,6 @@ class ScriptedFsm final : public Fsm {
 
   std::size_t state_bytes = 10;
   bool write_fails = false;
-  bool writes_twice = false;
   bool snapshot_is_copy = false;
   bool restore_fails = false;
   std::size_t refuses_bytes = SIZE_MAX;  ///< a state of this size cannot be restored
@@ -311,7 +310,6 @@ class ScriptedFsm final : public Fsm {
     bool is_copy() const override { return fsm_.snapshot_is_copy; }
     Result<void> write_to(SnapshotSink& sink) override {
       PROA_TRY(sink.write(std::vector<std::byte>(fsm_.state_bytes)));
-      if (fsm_.writes_twice) PROA_TRY(sink.write({}));
       if (fsm_.write_fails) return fail(Errc::io_error, "the disk is full");
       return {};
     }

@@ -45,12 +45,12 @@ struct SnapshotTaker::Job {
   Duration persist_took = {};
 
   /// On the snapshot lane. The snapshot is durable, or nothing of it remains.
-  Result<void> write_to(SnapshotStore& store, const Runtime& runtime, const Guarded<bool>& stops) {
+  Result<void> write_to(SnapshotStore& store, const Runtime& runtime) {
     const Instant start = runtime.now();
     PROA_TRY(const std::unique_ptr<SnapshotSink> sink, store.create(meta));
     const Instant created = runtime.now();
     create_took = created - start;
-    PROA_TRY(meta.size, write_snapshot(**view, *sink, std::move(after_first_write), &stops));
+    PROA_TRY(meta.size, write_snapshot(**view, *sink, std::move(after_first_write)));
     meta.id = sink->id();
     PROA_TRY(sink->close());
     persist_took = runtime.now() - created;
@@ -199,8 +199,8 @@ void SnapshotTaker::write(std::shared_ptr<Job> job) {
   }
   around_.snapshot_lane.post(lane_task(
       parts_.runtime,
-      [job, snapshots = parts_.snapshots, runtime = parts_.runtime, stops = stops_] {
-        job->written = job->write_to(*snapshots, *runtime, *stops);
+      [job, snapshots = parts_.snapshots, runtime = parts_.runtime] {
+        job->written = job->write_to(*snapshots, *runtime);
         job->view = std::unique_ptr<Fsm::Snapshot>{};
       },
       lifetime_.guard([this, job] { on_written(*job); })));
@@ -247,7 +247,6 @@ void SnapshotTaker::complete(std::vector<Promise<SnapshotMeta>> callers,
 
 void SnapshotTaker::stop(const Error& why) {
   lifetime_.end();
-  stops_->with([](bool& stops) { stops = true; });
   timer_.disarm();
   complete(std::exchange(served_, {}), fail(why));
   complete(std::exchange(waiting_, {}), fail(why));

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "proa/base/guarded.hpp"
 #include "proa/base/logger.hpp"
 #include "proa/base/metrics.hpp"
 #include "proa/base/random.hpp"
@@ -73,7 +72,7 @@ class SnapshotTaker {
   void on_appended(std::size_t bytes);
   /// Starts a snapshot if one is due and can start now. Once in every turn, not after stop().
   void start_next();
-  /// Takes no more snapshots, cancels a large one that is being written, and fails all callers.
+  /// Takes no more snapshots and fails all callers.
   void stop(const Error& why);
 
  private:
@@ -109,7 +108,6 @@ class SnapshotTaker {
   bool replaces_ = false;  ///< the next snapshot may end where the newest one does
   bool busy_ = false;
   std::uint64_t pauses_ = 0;  ///< of the applier, so far
-  std::shared_ptr<Guarded<bool>> stops_ = std::make_shared<Guarded<bool>>();  ///< read on the lane
   Lifetime lifetime_;
 };
 
