@@ -84,8 +84,11 @@ Result<server::ServerStatus> first_answer(const std::vector<std::string>& endpoi
 }  // namespace
 
 bool share_a_cluster(const server::ServerStatus& a, const server::ServerStatus& b) {
-  return a.raft.latest_configuration.configuration.is_member(b.id) ||
-         b.raft.latest_configuration.configuration.is_member(a.id);
+  const Configuration& of_a = a.raft.latest_configuration.configuration;
+  const Configuration& of_b = b.raft.latest_configuration.configuration;
+  // A removed server and one that joined later do not list each other.
+  return of_a.is_member(b.id) || of_b.is_member(a.id) ||
+         std::ranges::any_of(of_a.servers, [&](const Server& at) { return of_b.is_member(at.id); });
 }
 
 Result<std::unique_ptr<AdminClient>> AdminClient::create(std::vector<std::string> endpoints,

@@ -14,7 +14,8 @@
 
 namespace proa::cli {
 
-/// False if a server of another cluster has the address of a member.
+/// Whether one lists the other, or both list the same server. Another cluster's server may have
+/// the address of a member.
 bool share_a_cluster(const server::ServerStatus& a, const server::ServerStatus& b);
 
 /// Sends the calls of server/admin/call_kinds.hpp to the servers of a cluster. Blocking. Threads:

@@ -202,7 +202,7 @@ server::Values environment() {
   return values;
 }
 
-/// For the time until ServeCommand handles signals. The server has taken no command yet, and its
+/// For the time until ServeCommand handles signals. The server has not said "ready" yet, and its
 /// files bear a stop at any point. Process 1 of a container gets no signal without a handler.
 void end_at_once_on_a_signal() {
   std::signal(SIGHUP, SIG_IGN);

@@ -369,7 +369,9 @@ class OtherClusterAtAnAddress(MembershipTest):
                               text=True) as restore:
             assert restore.stdout is not None
             restore.stdout.readline()
-            if "n2#" not in restore.stdout.readline():
+            shown = restore.stdout.readline()
+            self.assertTrue(shown.startswith("cluster"), shown)
+            if "n2#" not in shown:
                 restore.kill()
                 self.skipTest("n1 answered late, so the command shows the other cluster")
             self.ours.close()
@@ -391,6 +393,18 @@ class OutdatedEndpoint(MembershipTest):
         shown = subprocess.run([PROGRAM, "status", "--endpoint", f"127.0.0.1:{removed.peers}"],
                                capture_output=True, text=True, timeout=WAIT, check=False)
         self.assertIn("3/3 voters", shown.stdout)
+
+        file = str(cluster.directory / "backup")
+        self.assertEqual(cluster.run("backup", file).returncode, OK)
+        endpoints = f"127.0.0.1:{removed.peers},127.0.0.1:{later.peers}"
+        command = [PROGRAM, "restore", file, "--endpoint", endpoints]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True) as restore:
+            assert restore.stdout is not None
+            restore.stdout.readline()
+            cluster.kill("n3")  # neither it nor n4 lists the other
+            _, said = restore.communicate("yes\n", timeout=WAIT)
+        self.assertEqual(restore.returncode, OK, said)
 
 
 class ExchangedAddresses(MembershipTest):

@@ -19,6 +19,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 from servers import WAIT, Cluster, Process, RedisError, free_port_block, free_ports
@@ -325,8 +326,10 @@ class Signals(ProgramTest):
         os.mkfifo(state)  # the server waits when it opens it
         server = cluster.start("n1")
         status = pathlib.Path(f"/proc/{server.child.pid}/status")
+        deadline = time.monotonic() + WAIT
         while not int(re.search(r"SigCgt:\s*(\w+)", status.read_text())[1], 16) & 1 << signal.SIGHUP - 1:
             self.assertIsNone(server.child.poll())  # it catches SIGHUP just before it starts Raft
+            self.assertLess(time.monotonic(), deadline)
         self.assertEqual(cluster.stop("n1"), OK)
 
     def test_systemd_is_told_when_a_server_is_ready_and_when_it_stops(self):
