@@ -265,6 +265,7 @@ void SimCluster::open_stores(std::size_t server, Process& process) {
     if (on_install_) on_install_(server);
   };
   const auto restores = [this, server](LogIndex last) {
+    machines_[server]->limits.allow_one_more();
     return !on_restore_ || on_restore_(server, last);
   };
   process.snapshots = std::make_shared<CheckedSnapshotStore>(

@@ -30,9 +30,9 @@ struct KeptFiles {
 };
 KeptFiles kept_on(const SimDisk& disk);
 
-/// Limits for the files on one disk. A crash or a failed operation may leave a file that the next
-/// start or the next stored snapshot removes, so each allows one more file until then. Threads:
-/// one.
+/// Limits for the files on one disk. A crash, a failed operation or a user's restore may leave a
+/// file that the next start or the next snapshot removes, so each allows one more file until then.
+/// Threads: one.
 class DiskLimits {
  public:
   void allow_one_more() { ++extra_; }
