@@ -47,6 +47,7 @@ class OneSnapshot final : public SnapshotStore {
   };
   static SnapshotMeta meta() {
     SnapshotMeta meta;
+    meta.last = {.term = Term{1000}, .index = LogIndex{1000}};  // not older than the leader's
     meta.size = 2 * kPieceBytes;
     return meta;
   }
