@@ -138,12 +138,21 @@ StepReply CommandRunner::operator()(const SetManyCommand& command) {
   return command.only_if_all_missing ? StepReply{std::int64_t{1}} : StepReply{Ok{}};
 }
 
+/// The work that is left decides on later writes, so it follows SetEscapes::before_a_match. If that
+/// may give other keys than Redis, the reply comes from a second match.
 StepReply CommandRunner::operator()(const QueryStep& step) {
   const std::uint64_t seed = index_.value * kStepsPerTransactionMax + queries_++;
-  TableReader reader{table_, time_, time_, seed, work_left_};
-  StepReply reply = reader.answer(query_of(step));
-  work_left_ = reader.work_left();
-  return reply;
+  const Query query = query_of(step);
+  const auto answer = [&](std::size_t& work_left, SetEscapes escapes) {
+    TableReader reader{table_, time_, time_, seed, work_left, escapes};
+    StepReply reply = reader.answer(query);
+    work_left = reader.work_left();
+    return reply;
+  };
+  StepReply reply = answer(work_left_, SetEscapes::before_a_match);
+  const std::string_view pattern = text_of(step.pattern);
+  if (pattern.find('\\', pattern.find('[')) == std::string_view::npos) return reply;
+  return answer(repeated_work_left_, SetEscapes::everywhere);
 }
 
 StepReply CommandRunner::operator()(const ExpireCommand&) { return Ok{}; }

@@ -8,7 +8,7 @@ namespace {
 
 // The functions match one character and move `at` behind the part of the pattern that they used.
 
-bool matches_set(std::string_view pattern, std::size_t& at, char c) {
+bool matches_set(std::string_view pattern, std::size_t& at, char c, SetEscapes escapes) {
   const auto left = [&] { return pattern.size() - at; };
   ++at;
   const bool inverted = left() > 0 && pattern[at] == '^';
@@ -16,7 +16,7 @@ bool matches_set(std::string_view pattern, std::size_t& at, char c) {
   bool found = false;
   for (; left() > 0 && pattern[at] != ']'; ++at) {
     if (left() >= 2 && pattern[at] == '\\') {
-      ++at;
+      if (!found || escapes == SetEscapes::everywhere) ++at;
       found = found || pattern[at] == c;
     } else if (left() >= 3 && pattern[at + 1] == '-') {
       // Signed, as `char` is where Redis usually runs.
@@ -34,8 +34,8 @@ bool matches_set(std::string_view pattern, std::size_t& at, char c) {
   return found != inverted;
 }
 
-bool matches_one(std::string_view pattern, std::size_t& at, char c) {
-  if (pattern[at] == '[') return matches_set(pattern, at, c);
+bool matches_one(std::string_view pattern, std::size_t& at, char c, SetEscapes escapes) {
+  if (pattern[at] == '[') return matches_set(pattern, at, c, escapes);
   if (pattern[at] == '?') {
     ++at;
     return true;
@@ -46,7 +46,8 @@ bool matches_one(std::string_view pattern, std::size_t& at, char c) {
 
 }  // namespace
 
-bool matches(std::string_view pattern, std::string_view text, std::size_t& steps_left) {
+bool matches(std::string_view pattern, std::string_view text, std::size_t& steps_left,
+             SetEscapes escapes) {
   if (text.empty()) return pattern.empty();  // as in Redis, also for stars
   std::size_t at = 0;
   std::size_t read = 0;
@@ -56,7 +57,8 @@ bool matches(std::string_view pattern, std::string_view text, std::size_t& steps
   while (read < text.size()) {
     const std::size_t from = at;
     const bool is_star = at < pattern.size() && pattern[at] == '*';
-    const bool fits = !is_star && at < pattern.size() && matches_one(pattern, at, text[read]);
+    const bool fits =
+        !is_star && at < pattern.size() && matches_one(pattern, at, text[read], escapes);
     steps_left -= std::min(steps_left, 1 + at - from);
     if (steps_left == 0) return false;
     if (is_star) {

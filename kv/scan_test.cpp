@@ -68,6 +68,23 @@ TEST(Scan, TransactionsRefuseStepsThatTakeTooLongTogether) {
   EXPECT_EQ(replies.all.at(kFit + 1), written);
 }
 
+// Servers of all releases must agree on the write. With every escape the first pattern would take
+// more than all the work of a transaction.
+TEST(Scan, AnEscapeInASetGivesTheKeysOfRedisAndDoesNotRefuseAStoredWrite) {
+  Store store;
+  set(store, std::string(kKeyBytesMax, 'a'));
+  set(store, "x[1");
+  const std::string slow = "*[a\\]" + std::string(4096, 'b') + "]x";
+  TransactionCommand command;
+  command.steps = {QueryStep{.kind = QueryKind::matching, .pattern = view_of("x[\\[\\]]*")},
+                   QueryStep{.kind = QueryKind::matching, .pattern = view_of(slow)},
+                   SetRangeCommand{.key = view_of("k"), .value = view_of("v")}};
+  const Replies replies = std::get<Replies>(apply(store, command));
+  EXPECT_EQ(replies.all.at(0), StepReply{Values{SharedBytes::copy_of("x[1")}});
+  EXPECT_TRUE(std::holds_alternative<Refusal>(replies.all.at(1)));
+  EXPECT_EQ(replies.all.at(2), StepReply{std::int64_t{1}});
+}
+
 // Goal: keys that exist during the whole scan are returned, whatever happens to others. Method:
 // between the steps, keys come and go, and the scan goes on at a server that has restored a
 // snapshot.

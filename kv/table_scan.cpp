@@ -5,7 +5,6 @@
 
 #include "kv/detail/table_reader.hpp"
 #include "kv/limits.hpp"
-#include "kv/pattern.hpp"
 #include "proa/base/random.hpp"
 
 // Queries that look for keys: SCAN, KEYS and RANDOMKEY.
@@ -68,7 +67,7 @@ StepReply page(std::uint64_t next, std::vector<Part> keys) {
 /// Also false if no work is left.
 bool TableReader::fits(const SharedBytes& pattern, const StoredKey& key) {
   if (!take_work(kWorkPerKey)) return false;
-  return pattern.data() == nullptr || matches(text_of(pattern), key.text, work_left_);
+  return pattern.data() == nullptr || matches(text_of(pattern), key.text, work_left_, escapes_);
 }
 
 StepReply TableReader::scan(const Query& query) {

@@ -47,6 +47,7 @@ class CommandRunner {
   UnixTime time_;
   std::uint64_t queries_ = 0;
   std::size_t work_left_ = kWorkMax;
+  std::size_t repeated_work_left_ = kWorkMax;  ///< for patterns that are matched a second time
 };
 
 }  // namespace proa::kv

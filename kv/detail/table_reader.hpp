@@ -5,6 +5,7 @@
 
 #include "kv/detail/table.hpp"
 #include "kv/limits.hpp"
+#include "kv/pattern.hpp"
 #include "kv/query.hpp"
 #include "kv/reply.hpp"
 
@@ -20,12 +21,13 @@ class TableReader {
   /// `now` is the caller's clock, which may be ahead of the log. `seed` decides the random key.
   /// `work_left` is what the query may cost, see kWorkMax.
   TableReader(const Table& table, UnixTime log_time, UnixTime now, std::uint64_t seed,
-              std::size_t work_left = kWorkMax)
+              std::size_t work_left = kWorkMax, SetEscapes escapes = SetEscapes::everywhere)
       : table_(table),
         log_time_(log_time),
         now_(now > log_time ? now : log_time),
         seed_(seed),
-        work_left_(work_left) {}
+        work_left_(work_left),
+        escapes_(escapes) {}
 
   StepReply answer(const Query& query);
   /// The answer must not be used before another entry of the log, see Store::answer.
@@ -59,6 +61,7 @@ class TableReader {
   UnixTime now_;
   std::uint64_t seed_;
   std::size_t work_left_;
+  SetEscapes escapes_;
   bool needs_entry_ = false;
 };
 
