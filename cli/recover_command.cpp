@@ -11,6 +11,8 @@
 namespace proa::cli {
 namespace {
 
+using Rows = std::vector<std::vector<std::string>>;
+
 struct RecoverOptions {
   std::string data = {};
   std::string address = {};
@@ -65,8 +67,9 @@ std::string ids_of(const std::vector<Server>& servers) {
 }
 
 /// Refuses if one of `servers` may run. Together they could still be the cluster that is to be
-/// replaced.
-Exit refuse_unless_stopped(const std::vector<Server>& servers, const RecoverOptions& options) {
+/// replaced. `unreached` gets a row for each one that accepts no connection.
+Exit refuse_unless_stopped(const std::vector<Server>& servers, const RecoverOptions& options,
+                           Rows& unreached) {
   const auto client = AdminClient::create({}, options.tls.options());
   if (!client) return report(client.error());
   const auto plain = AdminClient::create({});
@@ -81,15 +84,15 @@ Exit refuse_unless_stopped(const std::vector<Server>& servers, const RecoverOpti
   for (std::size_t which = 0; which < servers.size(); ++which) {
     const auto& status = statuses[which];
     if (status && status->id == servers[which].id) running.push_back(servers[which]);
-    if (status || !listens[which] || status.error().code == Errc::protocol_error) continue;
+    if (status || status.error().code == Errc::protocol_error) continue;
     const std::string& address = addresses[which].value;
-    if (std::ranges::count(options.assume_stopped, address) > 0) continue;
-    const std::string& why = status.error().detail;
+    const std::string why = status.error().detail.substr(0, status.error().detail.find("; "));
+    if (!listens[which]) unreached.push_back({servers[which].id.value, why});
+    if (!listens[which] || std::ranges::count(options.assume_stopped, address) > 0) continue;
     return report(
         Exit::usage,
         "a process at " + address +
-            " does not say who it is, and may be a member that still runs: " +
-            why.substr(0, why.find("; ")),
+            " does not say who it is, and may be a member that still runs: " + why,
         "stop it, or check --tls. If it is no member, such as a proxy, add --assume-stopped " +
             address);
   }
@@ -109,7 +112,7 @@ void show_plan(const server::Recovery& recovery, const Configuration& members,
          " the only member of a new cluster, with all data of this server.");
   } else {
     line("This makes " + id + " a member of a new cluster, with all data of this server:\n");
-    std::vector<std::vector<std::string>> rows;
+    Rows rows;
     for (const Server& server : members.servers)
       rows.push_back({server.id.value, to_string(server.suffrage), server.address.value});
     line(table(rows) +
@@ -140,15 +143,24 @@ Exit recover(const RecoverOptions& options) {
   }
 
   const std::vector<Server> stopped = others(*recovery, *members);
-  if (const Exit safe = refuse_unless_stopped(stopped, options); safe != Exit::ok) return safe;
+  Rows unreached;
+  if (const Exit safe = refuse_unless_stopped(stopped, options, unreached); safe != Exit::ok)
+    return safe;
   show_plan(*recovery, *members, options.data);
+  if (!unreached.empty()) {
+    line(
+        "\nThese members cannot be reached. Make sure that they are stopped, and not only cut "
+        "off:\n\n" +
+        table(unreached));
+  }
   if (!options.yes) {
     if (!asks_for_yes()) {
       return report(Exit::refused, "not confirmed; nothing was changed",
                     "scripts confirm with --yes");
     }
     // A member may have started while the question was open.
-    if (const Exit safe = refuse_unless_stopped(stopped, options); safe != Exit::ok) return safe;
+    if (const Exit safe = refuse_unless_stopped(stopped, options, unreached); safe != Exit::ok)
+      return safe;
   }
   if (const auto done = recovery->run(*members); !done) return report(done.error());
   line("recovered; start it with proa serve as before, with any new addresses in --cluster");

@@ -1032,6 +1032,7 @@ class Recovery(ProgramTest):
 
         recovered = self.run_program("recover", data, "--yes")
         self.assertEqual(recovered.returncode, OK, recovered.stderr)
+        self.assertRegex(recovered.stdout, r"cannot be reached.*\n\nn2.*refused.*\nn3.*refused")
         cluster.start("n1").wait_line("ready")
         self.assertEqual(FailingDisk.read_until_answered(cluster.client("n1"), "k"), "v")
         for name in ("n2", "n3"):
