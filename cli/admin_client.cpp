@@ -16,7 +16,7 @@ constexpr Duration kStatusLimit = 2s;
 /// The next endpoint is asked after this time without an answer.
 constexpr Duration kEndpointPause = 200ms;
 constexpr Duration kChangeLimit = 30s;
-constexpr Duration kLongCallLimit = 24h;
+constexpr Duration kLongCallSlow = 1min;
 constexpr Duration kLongCallSilence = 10min;
 constexpr Duration kLongCallPause = 10s;  ///< between two status calls
 constexpr Duration kLeaderLimit = 10s;
@@ -130,14 +130,19 @@ Result<SharedBytes> AdminClient::call(const ServerAddress& to, server::CallKind 
 }
 
 Result<SharedBytes> AdminClient::long_call(const ServerAddress& to, server::CallKind kind,
-                                           const SharedBytes& body) {
+                                           const SharedBytes& body, Duration limit,
+                                           Fn<void()> is_slow) {
   std::promise<Result<SharedBytes>> promise;
   auto answer = promise.get_future();
-  begin(to, kind, body, kLongCallLimit,
-        [&promise](Result<SharedBytes> result) { promise.set_value(std::move(result)); });
-  // A status call without an answer ends the connection, and so the long call.
-  while (answer.wait_for(kLongCallPause) != std::future_status::ready)
-    (void)call(to, server::CallKind::status, {}, kLongCallSilence);
+  const Instant slow_at = now() + kLongCallSlow;
+  begin(to, kind, body, limit, [promise = std::move(promise)](Result<SharedBytes> result) mutable {
+    promise.set_value(std::move(result));
+  });
+  while (answer.wait_for(kLongCallPause) != std::future_status::ready) {
+    if (is_slow && slow_at <= now()) std::exchange(is_slow, {})();
+    // A status call without an answer ends the connection, and so the long call.
+    begin(to, server::CallKind::status, {}, kLongCallSilence, [](const Result<SharedBytes>&) {});
+  }
   return answer.get();
 }
 

@@ -47,10 +47,10 @@ class AdminClient {
   Instant now() const { return runtime_->now(); }
   Result<SharedBytes> call(const ServerAddress& to, server::CallKind kind, const SharedBytes& body,
                            Duration limit);
-  /// For work that grows with the data. Waits up to a day, while the server answers each status
-  /// call within 10 minutes.
+  /// For work that grows with the data. Fails before `limit` if the server does not answer a status
+  /// call within 10 minutes. Calls `is_slow` once, after a minute without the answer.
   Result<SharedBytes> long_call(const ServerAddress& to, server::CallKind kind,
-                                const SharedBytes& body);
+                                const SharedBytes& body, Duration limit, Fn<void()> is_slow);
   /// Sends a call to the leader, again if the leadership changes within 30 s. Errors: those of
   /// wait_for_leader and of the call.
   Result<SharedBytes> call_leader(server::CallKind kind, const SharedBytes& body);

@@ -7,6 +7,7 @@
 #include "cli/backup_file.hpp"
 #include "cli/cluster_options.hpp"
 #include "proa/base/checksum.hpp"
+#include "server/process/settings.hpp"
 
 namespace proa::cli {
 namespace {
@@ -43,9 +44,47 @@ class Progress {
   std::uint64_t shown_ = 101;  ///< percent
 };
 
-Result<BackupMeta> back_up(AdminClient& client, const std::string& path) {
+/// Flags of a command that waits while a server takes or restores a snapshot.
+struct SnapshotOptions {
+  std::shared_ptr<ClusterOptions> cluster = {};
+  Duration timeout = 24h;
+};
+
+std::shared_ptr<SnapshotOptions> add_snapshot_options(CLI::App& command) {
+  auto options = std::make_shared<SnapshotOptions>();
+  options->cluster = add_cluster_options(command);
+  const auto what_is_wrong = [](const std::string& text) -> std::string {
+    const Result<Duration> time = server::parse_duration(text);
+    if (!time) return time.error().detail;
+    return *time == Duration{} ? "it must be above 0" : "";
+  };
+  command
+      .add_option_function<std::string>(
+          "--timeout",
+          [options](const std::string& text) { options->timeout = *server::parse_duration(text); },
+          "how long the server may work on the snapshot, such as 30s or 20m (a day)")
+      ->type_name("TIME")
+      ->check(what_is_wrong);
+  return options;
+}
+
+Result<SharedBytes> wait_for_snapshot(AdminClient& client, const Server& at, CallKind kind,
+                                      const SharedBytes& body, Duration timeout) {
+  const Instant until = client.now() + timeout;
+  auto answer = client.long_call(at.address, kind, body, timeout, [&] {
+    hint(at.id.value + " has not finished the snapshot after a minute; --timeout limits this wait");
+  });
+  if (!answer && answer.error().code == Errc::deadline && until <= client.now()) {
+    answer.error().detail = at.id.value + " has not finished the snapshot within " +
+                            to_string(timeout) + "; check its disk, or give a longer --timeout";
+  }
+  return answer;
+}
+
+Result<BackupMeta> back_up(AdminClient& client, const std::string& path, Duration timeout) {
   PROA_TRY(const Server leader, client.wait_for_leader());
-  PROA_TRY(const SharedBytes begun, client.long_call(leader.address, CallKind::backup, {}));
+  PROA_TRY(const SharedBytes begun,
+           wait_for_snapshot(client, leader, CallKind::backup, {}, timeout));
   CallReader reader{begun};
   const std::uint64_t id = reader.u64();
   BackupMeta meta;
@@ -75,7 +114,7 @@ Result<BackupMeta> back_up(AdminClient& client, const std::string& path) {
 
 /// The call that makes the leader restore the backup.
 struct LastPiece {
-  ServerAddress leader = {};
+  Server leader = {};
   SharedBytes body = {};
 };
 
@@ -94,7 +133,7 @@ Result<LastPiece> upload(AdminClient& client, BackupReader& file) {
     sent += piece.size();
     progress.add(piece.size());
     const SharedBytes body = CallWriter{}.u64(id).u32(crc32c(piece)).bytes(piece).take();
-    if (sent >= meta.bytes) return LastPiece{.leader = leader.address, .body = body};
+    if (sent >= meta.bytes) return LastPiece{.leader = leader, .body = body};
     PROA_TRY(client.call(leader.address, CallKind::restore_piece, body, kPieceLimit));
   }
 }
@@ -108,9 +147,10 @@ std::string json_of(std::string_view done, const std::string& path, const Backup
       {"done", done}, {"file", path}, {"bytes", meta.bytes}, {"index", meta.last.index.value}});
 }
 
-Exit run_backup(const ClusterOptions& options, const std::string& path) {
+Exit run_backup(const SnapshotOptions& flags, const std::string& path) {
+  const ClusterOptions& options = *flags.cluster;
   return with_cluster(options, [&](AdminClient& client, const ClusterView&) {
-    const auto done = back_up(client, path);
+    const auto done = back_up(client, path, flags.timeout);
     if (!done) return report(done.error());
     line(options.json ? json_of("backup", path, *done)
                       : "wrote " + path + ": " + text_of(*done) + "; read back and verified");
@@ -118,7 +158,8 @@ Exit run_backup(const ClusterOptions& options, const std::string& path) {
   });
 }
 
-Exit run_restore(const ClusterOptions& options, const std::string& path, bool yes) {
+Exit run_restore(const SnapshotOptions& flags, const std::string& path, bool yes) {
+  const ClusterOptions& options = *flags.cluster;
   auto file = BackupReader::open(path);
   if (!file) return report(file.error());
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
@@ -135,21 +176,27 @@ Exit run_restore(const ClusterOptions& options, const std::string& path, bool ye
     }
     const auto last = upload(client, *file);
     if (!last) return report(last.error());
-    const auto done = client.long_call(last->leader, CallKind::restore_piece, last->body);
-    if (!done)
-      return report_change(done.error(),
-                           "keep clients away, start every server, then run proa restore again");
+    const auto done =
+        wait_for_snapshot(client, last->leader, CallKind::restore_piece, last->body, flags.timeout);
+    if (!done) {
+      return report_change(
+          done.error(), done.error().code == Errc::deadline
+                            ? "keep clients away. The leader may still restore the backup; see its "
+                              "log before you run proa restore again, with a longer --timeout"
+                            : "keep clients away, start every server, then run proa restore again");
+    }
     line(options.json ? json_of("restored", path, file->meta()) : "restored");
     return Exit::ok;
   });
 }
 
-Exit run_snapshot(const ClusterOptions& options, const std::string& name) {
+Exit run_snapshot(const SnapshotOptions& flags, const std::string& name) {
+  const ClusterOptions& options = *flags.cluster;
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto chosen = name.empty() ? client.wait_for_leader() : view.find(name);
     if (!chosen && name.empty()) return report(chosen.error(), Exit::no_leader);
     if (!chosen) return report_not_found(chosen.error());
-    const auto answer = client.long_call(chosen->address, CallKind::snapshot, {});
+    const auto answer = wait_for_snapshot(client, *chosen, CallKind::snapshot, {}, flags.timeout);
     const std::string& id = chosen->id.value;
     if (!answer && answer.error().code == Errc::nothing_new_to_snapshot) {
       line(options.json ? json::serialize(json::object{{"done", "nothing new"}, {"id", id}})
@@ -170,14 +217,14 @@ Exit run_snapshot(const ClusterOptions& options, const std::string& name) {
 void add_backup(CLI::App& app, Run& run) {
   CLI::App* const backup =
       app.add_subcommand("backup", "Write all data of the running cluster to a file.");
-  const auto options = add_cluster_options(*backup);
+  const auto options = add_snapshot_options(*backup);
   const auto path = std::make_shared<std::string>();
   backup->add_option("FILE", *path, "a new file")->required();
   backup->callback([&run, options, path] { run = [=] { return run_backup(*options, *path); }; });
 
   CLI::App* const restore = app.add_subcommand(
       "restore", "Replace all data of the running cluster with that of a backup.");
-  const auto into = add_cluster_options(*restore);
+  const auto into = add_snapshot_options(*restore);
   const auto from = std::make_shared<std::string>();
   const auto yes = std::make_shared<bool>(false);
   restore->add_option("FILE", *from, "written by proa backup")->required();
@@ -187,7 +234,7 @@ void add_backup(CLI::App& app, Run& run) {
 
   CLI::App* const snapshot = app.add_subcommand(
       "snapshot", "Have the leader, or NAME, take a snapshot and shorten its log.");
-  const auto at = add_cluster_options(*snapshot);
+  const auto at = add_snapshot_options(*snapshot);
   const auto name = std::make_shared<std::string>();
   snapshot->add_option("NAME", *name, "name or id of a member");
   snapshot->callback([&run, at, name] { run = [=] { return run_snapshot(*at, *name); }; });

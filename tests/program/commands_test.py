@@ -25,7 +25,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from ports import free_ports  # noqa: E402
 
 PROGRAM = ""
-OK, FAILED, CANNOT_CONNECT = 0, 1, 3
+OK, FAILED, USAGE, CANNOT_CONNECT = 0, 1, 2, 3
 
 
 class CommandTest(unittest.TestCase):
@@ -148,6 +148,7 @@ class LosingProxy(socketserver.ThreadingTCPServer):
         super().__init__(("127.0.0.1", port), socketserver.BaseRequestHandler)
         self.server_port = server_port
         self.lost_kind: int | None = None
+        self.dropped_kind: int | None = None  # gets no answer, and the connection goes on
 
     def finish_request(self, request: Any, client_address: Any) -> None:
         request.settimeout(WAIT)
@@ -160,7 +161,8 @@ class LosingProxy(socketserver.ThreadingTCPServer):
                 frame = calls.read(int.from_bytes(size, "big"))
                 if frame[1] == self.lost_kind:
                     break
-                server.sendall(size + frame)
+                if frame[1] != self.dropped_kind:
+                    server.sendall(size + frame)
             server.shutdown(socket.SHUT_RDWR)
 
     @staticmethod
@@ -173,7 +175,7 @@ class LosingProxy(socketserver.ThreadingTCPServer):
 class LostConnection(CommandTest):
     """The connection to the leader ends after a command has sent its call."""
 
-    ADD, REMOVE, DEMOTE, TRANSFER, BACKUP, RESTORE, RESTORE_PIECE = 5, 6, 7, 8, 10, 12, 13
+    ADD, REMOVE, DEMOTE, TRANSFER, SNAPSHOT, BACKUP, RESTORE, RESTORE_PIECE = 5, 6, 7, 8, 9, 10, 12, 13
 
     def setUp(self) -> None:
         super().setUp()
@@ -216,6 +218,19 @@ class LostConnection(CommandTest):
         self.expect(CANNOT_CONNECT, self.BACKUP, "backup", str(self.directory / "second"))
         self.expect(CANNOT_CONNECT, self.RESTORE, "restore", file, "--yes")
         self.expect(CANNOT_CONNECT, self.RESTORE_PIECE, "restore", file, "--yes")  # the first of three
+
+    def test_a_timeout_ends_the_wait_for_a_snapshot(self) -> None:
+        file = self.backup("small", "v")
+        for kind, *words in ((self.SNAPSHOT, "snapshot"), (self.BACKUP, "backup", file + "2"),
+                             (self.RESTORE_PIECE, "restore", file, "--yes")):
+            with self.subTest(words=words):
+                self.proxy.dropped_kind = kind
+                ended = self.servers.run(*words, "--timeout", "200ms")
+                self.assertEqual(ended.returncode, UNKNOWN_OUTCOME, ended.stderr)
+                self.assertIn("has not finished the snapshot within 200", ended.stderr)
+                self.assertEqual("may have been made" in ended.stderr, kind == self.RESTORE_PIECE)
+        for wrong in ("0s", "5"):
+            self.assertEqual(self.servers.run("snapshot", "--timeout", wrong).returncode, USAGE)
 
 
 class LateProxy(LosingProxy):
