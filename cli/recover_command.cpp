@@ -66,6 +66,11 @@ std::string ids_of(const std::vector<Server>& servers) {
   return text;
 }
 
+/// Without the advice.
+std::string reason_of(const Error& error) {
+  return error.detail.substr(0, error.detail.find("; "));
+}
+
 /// Refuses if one of `servers` may run. Together they could still be the cluster that is to be
 /// replaced. `unreached` gets a row for each one that accepts no connection.
 Exit refuse_unless_stopped(const std::vector<Server>& servers, const RecoverOptions& options,
@@ -86,13 +91,13 @@ Exit refuse_unless_stopped(const std::vector<Server>& servers, const RecoverOpti
     if (status && status->id == servers[which].id) running.push_back(servers[which]);
     if (status || status.error().code == Errc::protocol_error) continue;
     const std::string& address = addresses[which].value;
-    const std::string why = status.error().detail.substr(0, status.error().detail.find("; "));
-    if (!listens[which]) unreached.push_back({servers[which].id.value, why});
+    if (!listens[which]) unreached.push_back({servers[which].id.value, reason_of(status.error())});
     if (!listens[which] || std::ranges::count(options.assume_stopped, address) > 0) continue;
     return report(
         Exit::usage,
         "a process at " + address +
-            " does not say who it is, and may be a member that still runs: " + why,
+            " does not say who it is, and may be a member that still runs: " +
+            reason_of(status.error()),
         "stop it, or check --tls. If it is no member, such as a proxy, add --assume-stopped " +
             address);
   }

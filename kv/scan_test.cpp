@@ -68,7 +68,7 @@ TEST(Scan, TransactionsRefuseStepsThatTakeTooLongTogether) {
   EXPECT_EQ(replies.all.at(kFit + 1), written);
 }
 
-// Servers of all releases must agree on the write. With every escape the first pattern would take
+// Servers of all releases must agree on the write. With every escape the slow pattern would take
 // more than all the work of a transaction.
 TEST(Scan, AnEscapeInASetGivesTheKeysOfRedisAndDoesNotRefuseAStoredWrite) {
   Store store;
