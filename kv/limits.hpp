@@ -27,7 +27,8 @@ inline constexpr std::size_t kClearedKeysPerExpire = 1024;
 
 /// What all commands of a transaction may cost together, and a single query: steps that compare a
 /// key with a pattern, cells of LCS, bytes that SETRANGE and DUMP write, and kWorkPerKey for each
-/// key that a query looks at.
+/// key that a query looks at. A transaction has as much again for patterns with an escape in a set,
+/// which are matched twice.
 inline constexpr std::size_t kWorkMax = std::size_t{128} << 20;
 inline constexpr std::size_t kWorkPerKey = 64;
 /// Of the table that LCS fills: the product of the lengths, each plus one.
