@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -11,11 +12,6 @@ namespace proa::cli {
 namespace {
 
 bool is_voter(const MemberView& member) { return member.server.suffrage == Suffrage::voter; }
-
-void add_to(ClusterView& view, const server::ServerStatus& status) {
-  view.term = std::max(view.term, status.raft.term);
-  view.commit_index = std::max(view.commit_index, status.raft.commit_index);
-}
 
 /// The status with the newest configuration. That of the leader of `term` comes first: a former
 /// leader may have a later one that was never committed.
@@ -128,6 +124,27 @@ void mark_behind(ClusterView& view, AdminClient& client) {
   }
 }
 
+Term term_of_cluster(const std::vector<const server::ServerStatus*>& known) {
+  std::map<ServerId, Term> terms;
+  Term highest = {};
+  for (const server::ServerStatus* status : known) {
+    terms[status->id] = std::max(terms[status->id], status->raft.term);
+    highest = std::max(highest, status->raft.term);
+  }
+  Term led = {};
+  for (const server::ServerStatus* status : known) {
+    const Status& raft = status->raft;
+    if (raft.role != Role::leader) continue;
+    const std::vector<Server>& servers = raft.latest_configuration.configuration.servers;
+    const auto voters = std::ranges::count(servers, Suffrage::voter, &Server::suffrage);
+    const auto in_term = std::ranges::count_if(servers, [&](const Server& server) {
+      return server.suffrage == Suffrage::voter && terms[server.id] == raft.term;
+    });
+    if (in_term > voters / 2) led = std::max(led, raft.term);
+  }
+  return led == Term{} ? highest : led;
+}
+
 Result<ClusterView> look_at_cluster(AdminClient& client) {
   PROA_TRY(const server::ServerStatus first, client.any_status());
   ClusterView view{.waits_for = first.waits_for};
@@ -136,15 +153,14 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
 
   Answers answers;
   std::vector<const server::ServerStatus*> known{&first};
-  add_to(view, first);
   // The endpoint may not know the newest members, and one of them may lead.
   for (int round = 0; round < 2; ++round) {
-    const server::ServerStatus& listing = newest(known, view.term);
-    for (const server::ServerStatus* status : ask_members(client, listing, answers)) {
-      known.push_back(status);
-      add_to(view, *status);
-    }
+    const server::ServerStatus& listing = newest(known, term_of_cluster(known));
+    std::ranges::copy(ask_members(client, listing, answers), std::back_inserter(known));
   }
+  view.term = term_of_cluster(known);
+  for (const server::ServerStatus* status : known)
+    view.commit_index = std::max(view.commit_index, status->raft.commit_index);
   const Status& source = newest(known, view.term).raft;
   const ConfigurationAt& configuration = source.latest_configuration;
   view.configuration_index = configuration.index;

@@ -31,7 +31,7 @@ struct ClusterView {
   std::vector<MemberView> members = {};  ///< in the order of the configuration
   LogIndex configuration_index = {};
   bool is_changing = false;           ///< a leader has not yet committed this configuration
-  Term term = {};                     ///< the highest of all members
+  Term term = {};                     ///< see term_of_cluster
   std::optional<Server> leader = {};  ///< the member that is the leader in that term
   LogIndex commit_index = {};         ///< the highest of all members
   std::string waits_for = {};         ///< not empty: the cluster is not bootstrapped yet
@@ -48,6 +48,10 @@ struct ClusterView {
 /// The member has committed entries that the leader does not have. An interrupted restore or a
 /// recovery from unequal logs leaves such a member. `leader` must be the later status.
 bool diverges_from(const Status& leader, const Status& member);
+
+/// The term of a leader if a majority of its voters is in it, or else the highest. A member that is
+/// cut off can have a later term than a leader that works.
+Term term_of_cluster(const std::vector<const server::ServerStatus*>& known);
 
 /// Errors: those of AdminClient::any_status.
 Result<ClusterView> look_at_cluster(AdminClient& client);

@@ -37,6 +37,26 @@ TEST(ClusterView, FindsAMemberByNameUnlessSeveralHaveIt) {
   EXPECT_FALSE(view.find(""));
 }
 
+TEST(ClusterView, ALaterTermHidesALeaderOnlyIfItLacksAMajority) {
+  const auto at = [](const std::string& id, std::uint64_t term, Role role = Role::follower) {
+    server::ServerStatus status{.id = {id}};
+    status.raft.term = {term};
+    status.raft.role = role;
+    for (const char* const voter : {"a", "b", "c"})
+      status.raft.latest_configuration.configuration.servers.push_back(member(voter, "").server);
+    return status;
+  };
+  const auto leader = at("a", 2, Role::leader);
+  const auto follower = at("b", 2);
+  const auto cut_off = at("c", 5, Role::candidate);
+  const auto follower_later = at("b", 5);
+  const auto stranger = at("d", 2);
+  EXPECT_EQ(term_of_cluster({&cut_off, &leader, &follower}), Term{2});
+  EXPECT_EQ(term_of_cluster({&leader, &leader, &stranger, &cut_off}), Term{5});
+  EXPECT_EQ(term_of_cluster({&follower, &leader, &follower_later}), Term{5});
+  EXPECT_EQ(term_of_cluster({&follower, &cut_off}), Term{5});
+}
+
 TEST(ClusterView, AMemberDivergesIfItHasCommittedWhatTheLeaderLacks) {
   const auto at = [](std::uint64_t term, std::uint64_t last, std::uint64_t commit) {
     Status status;

@@ -109,12 +109,8 @@ Exit refuse_if_unsafe(AdminClient& client, const ClusterView& view, const Server
   const auto led = look_after_election(client);
   if (!led) return report(led.error());
   if (!led->leader) {
-    return report(
-        Exit::no_leader, "the cluster has no leader",
-        std::string{"see which servers are unreachable: proa status"} +
-            (knows_force
-                 ? ". If a member with a later term is cut off from a working leader, add --force"
-                 : ""));
+    return report(Exit::no_leader, "the cluster has no leader",
+                  "see which servers are unreachable: proa status");
   }
   return refuse_without_quorum(client, *led, gone, change, knows_force);
 }
