@@ -62,7 +62,9 @@ void add_leader(CLI::App& app, Run& run) {
   leader->require_subcommand(1);
   CLI::App* const show = leader->add_subcommand("show", "Show the leader.");
   const auto show_options = add_cluster_options(*show);
-  show->callback([&run, show_options] { run = [=] { return show_leader(*show_options); }; });
+  show->callback([&run, show_options] {
+    run = [=] { return unless_output_is_lost(show_leader(*show_options)); };
+  });
 
   CLI::App* const transfer = leader->add_subcommand(
       "transfer", "Hand leadership over to NAME, or to the voter with most of the log.");

@@ -258,7 +258,8 @@ void add_member(CLI::App& app, Run& run) {
 
   CLI::App* const list = member->add_subcommand("list", "List the members.");
   const auto options = add_cluster_options(*list);
-  list->callback([&run, options] { run = [=] { return list_members(*options); }; });
+  list->callback(
+      [&run, options] { run = [=] { return unless_output_is_lost(list_members(*options)); }; });
 
   MemberSubcommand add{*member, "add",
                        "Add a running server and wait until the change is committed."};

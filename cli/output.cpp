@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
+#include <cerrno>
 #include <cstdint>
 #include <cstdio>
+#include <cstring>
 #include <iostream>
 
 namespace proa::cli {
@@ -52,10 +55,12 @@ std::string_view general_advice(Errc code) {
   }
 }
 
+std::atomic<int> output_error{0};  // errno of the last line that standard output did not take
+
 void put(std::FILE* where, std::string_view text) {
-  std::fwrite(text.data(), 1, text.size(), where);
-  std::fputc('\n', where);
-  std::fflush(where);
+  const bool is_written = std::fwrite(text.data(), 1, text.size(), where) == text.size() &&
+                          std::fputc('\n', where) != EOF && std::fflush(where) == 0;
+  if (!is_written && where == stdout && errno != EPIPE) output_error = errno;
 }
 
 }  // namespace
@@ -92,6 +97,13 @@ Exit report_not_found(const Error& error) {
 }
 
 void line(std::string_view text) { put(stdout, text); }
+
+Exit unless_output_is_lost(Exit exit) {
+  if (output_error == 0 || exit != Exit::ok) return exit;
+  return report(Exit::failed,
+                std::string{"cannot write to standard output: "} + std::strerror(output_error),
+                "check where it leads, and the free space there");
+}
 
 bool asks_for_yes() {
   std::fputs("Type yes to go on: ", stdout);

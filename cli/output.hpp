@@ -26,6 +26,9 @@ void hint(std::string_view text);
 bool asks_for_yes();
 /// Writes a line to standard output.
 void line(std::string_view text);
+/// For a command whose only result is its output: Exit::failed if a line could not be written. A
+/// reader that has closed its pipe has got what it wanted.
+Exit unless_output_is_lost(Exit exit);
 
 /// Aligns the columns, with two spaces between them.
 std::string table(const std::vector<std::vector<std::string>>& rows);

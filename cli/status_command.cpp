@@ -156,7 +156,8 @@ void add_status(CLI::App& app, Run& run) {
   CLI::App* const command =
       app.add_subcommand("status", "Show the state of the cluster and of each server.");
   const auto options = add_cluster_options(*command);
-  command->callback([&run, options] { run = [=] { return show_status(*options); }; });
+  command->callback(
+      [&run, options] { run = [=] { return unless_output_is_lost(show_status(*options)); }; });
 }
 
 }  // namespace proa::cli

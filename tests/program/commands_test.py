@@ -6,6 +6,7 @@
 
 import contextlib
 import json
+import os
 import pathlib
 import select
 import shutil
@@ -93,6 +94,22 @@ def members(cluster: Cluster) -> dict[str, dict[str, str]]:
     """The members by their names."""
     listed = json.loads(cluster.run("member", "list", "--json").stdout)["members"]
     return {member["name"]: member for member in listed}
+
+
+class LostOutput(CommandTest):
+    def test_fails_a_command_that_only_prints_unless_the_reader_has_left(self) -> None:
+        cluster = self.cluster(size=1)
+        cluster.start_all()
+        cluster.wait_leader()
+        reading, writing = os.pipe()
+        os.close(reading)
+        with open("/dev/full", "wb") as full, open(writing, "wb") as closed:
+            for words in (["status"], ["member", "list"], ["leader", "show"]):
+                for output, code in ((full, FAILED), (closed, OK)):
+                    ran = subprocess.run([PROGRAM, *words, "--endpoint", cluster.endpoints], stdout=output,
+                                         stderr=subprocess.PIPE, text=True, timeout=WAIT, check=False)
+                    self.assertEqual(ran.returncode, code, ran.stderr)
+                    self.assertEqual("No space left" in ran.stderr, code == FAILED)
 
 
 class WaitingEndpoint(CommandTest):
