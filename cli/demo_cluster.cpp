@@ -27,7 +27,9 @@ DemoCluster::~DemoCluster() {
 Result<std::unique_ptr<DemoCluster>> DemoCluster::start(const DemoOptions& options) {
   std::unique_ptr<DemoCluster> cluster{new DemoCluster{options}};
   std::error_code error;
-  if (!fs::create_directories(options.directory, error)) {
+  // For `old/new/..` create_directories makes `new` and reports success.
+  const bool is_there = fs::exists(fs::weakly_canonical(options.directory, error), error);
+  if (is_there || !fs::create_directories(options.directory, error)) {
     return refused(Errc::invalid_config,
                    "the directory " + options.directory +
                        (error ? " cannot be created: " + error.message() : std::string{" exists"}) +

@@ -62,9 +62,9 @@ void DemoLoad::write(Writer& writer) {
   }
 }
 
-DemoLoad::Clock::time_point DemoLoad::first_after(Clock::time_point moment) {
-  while (sent_at_ < ticks(moment))
-    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+std::optional<DemoLoad::Clock::time_point> DemoLoad::acknowledged_after(
+    Clock::time_point moment) const {
+  if (sent_at_ < ticks(moment)) return {};
   return Clock::time_point{Clock::duration{acknowledged_at_}};
 }
 

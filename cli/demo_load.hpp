@@ -4,7 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
-#include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -25,9 +25,8 @@ class DemoLoad {
 
   void stop();  ///< waits for the last replies
   std::uint64_t acknowledged() const { return acknowledged_.load(); }
-  /// Waits for the first acknowledged write that was sent after `moment`. Returns the time of its
-  /// acknowledgement.
-  Clock::time_point first_after(Clock::time_point moment);
+  /// When the newest acknowledged write was acknowledged. Nothing: it was sent before `moment`.
+  std::optional<Clock::time_point> acknowledged_after(Clock::time_point moment) const;
   /// The keys of all acknowledged writes. Call it after stop().
   std::vector<std::string> keys() const;
 

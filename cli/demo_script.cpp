@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <thread>
+#include <utility>
 
 #include "cli/demo_load.hpp"
 #include "cli/demo_signals.hpp"
@@ -21,6 +23,7 @@ constexpr std::uint64_t kWritesBeforeKill = 10'000;
 constexpr std::uint64_t kWritesWithoutIt = 10'000;
 constexpr std::size_t kKeysPerQuestion = 256;
 constexpr std::size_t kMissingShown = 5;
+constexpr std::chrono::seconds kSilenceMax{30};
 
 void step(std::string_view name, const std::string& text) {
   std::string padded{name};
@@ -127,15 +130,30 @@ Exit verify(DemoCluster& cluster, const std::vector<std::string>& keys) {
   return exit;
 }
 
-/// False: the demo is asked to end.
-bool wait_for(const DemoLoad& load, std::uint64_t more) {
-  const std::uint64_t goal = load.acknowledged() + more;
-  while (load.acknowledged() < goal && !demo_is_asked_to_end())
-    std::this_thread::sleep_for(std::chrono::milliseconds{5});
+/// False: the demo is asked to end, or no write was acknowledged for kSilenceMax.
+bool wait_until(const DemoLoad& load, const std::function<bool()>& is_reached) {
+  std::uint64_t seen = load.acknowledged();
+  auto limit = Clock::now() + kSilenceMax;
+  while (!is_reached() && !demo_is_asked_to_end()) {
+    if (const std::uint64_t count = load.acknowledged(); std::exchange(seen, count) != count)
+      limit = Clock::now() + kSilenceMax;
+    if (Clock::now() >= limit) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  }
   return !demo_is_asked_to_end();
 }
 
-Exit interrupted() { return report(Exit::failed, "a signal ended the demo before its check"); }
+bool wait_for(const DemoLoad& load, std::uint64_t more) {
+  const std::uint64_t goal = load.acknowledged() + more;
+  return wait_until(load, [&] { return load.acknowledged() >= goal; });
+}
+
+Exit interrupted() {
+  if (demo_is_asked_to_end())
+    return report(Exit::failed, "a signal ended the demo before its check");
+  return report(Exit::failed, "the cluster took no write for " + seconds(kSilenceMax),
+                "check the free memory and disk space; with --keep the logs of the servers stay");
+}
 
 }  // namespace
 
@@ -160,7 +178,9 @@ Exit run_demo_script(DemoCluster& cluster, bool loses_a_write) {
   const auto killed_at = Clock::now();
   cluster.kill(*leader);
   step("kill", "SIGKILL " + cluster.name(*leader) + ", the leader, under that load");
-  const auto accepted_at = load.first_after(killed_at);
+  if (!wait_until(load, [&] { return load.acknowledged_after(killed_at).has_value(); }))
+    return interrupted();
+  const auto accepted_at = load.acknowledged_after(killed_at).value_or(Clock::now());
   const auto next = cluster.leader();
   if (!next) return report(next.error());
   step("failover", seconds(accepted_at - killed_at) +

@@ -1153,6 +1153,12 @@ class Demo(ProgramTest):
         self.assertIn(process.wait_exit(), (FAILED, OK), process.output())  # OK: it was faster
         self.assertFalse((self.directory / "demo").exists())
 
+    def test_a_directory_that_exists_is_refused_however_it_is_named(self):
+        (self.directory / "file").write_text("x")
+        for path in (self.directory, f"{self.directory}/new/.."):
+            self.refused([PROGRAM, "demo", "--script", "--data", path], USAGE, "exists")
+        self.assertEqual(os.listdir(self.directory), ["file"])
+
     def test_a_port_in_use_is_named(self):
         port = free_port_block([0, 1, 10, 11, 20, 21])
         with socket.create_server(("127.0.0.1", port + 10)):
