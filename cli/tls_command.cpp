@@ -101,13 +101,25 @@ std::vector<std::string> hosts_of(const server::ListedServer& server, const std:
   return hosts;
 }
 
+/// While a CA is replaced, the file has the other one, too.
+bool has_ca(const std::string& path, const CertifiedKey& ca) {
+  const auto trusted = read_file(path);
+  return trusted && trusted->find(ca.certificate) != std::string::npos;
+}
+
 Result<void> certify(const server::ListedServer& server, const CertifiedKey& ca,
                      const InitOptions& options) {
   if (server.name.find_first_not_of('.') == std::string::npos)
     return refused(Errc::invalid_config, "no directory can be made for the name " + server.name);
   const TlsOptions files = tls_files_in(options.directory + "/" + server.name);
+  const bool trusts_ca = has_ca(files.ca_file, ca);
+  const bool trusts_other = !trusts_ca && exists(files.ca_file);
   if (!options.renew && exists(files.certificate_file)) {
     line("kept  " + files.certificate_file);
+    if (trusts_other) {
+      hint(files.ca_file + " lacks the CA of " + options.directory + ", so " + server.name +
+           " refuses new certificates. Put the earlier ca.crt and ca.key back, or add --renew");
+    }
     return {};
   }
   PROA_TRY(const HostPort address, parse_host_port(server.address.value));
@@ -116,7 +128,8 @@ Result<void> certify(const server::ListedServer& server, const CertifiedKey& ca,
                                        .valid_until = options.days * kDay};
   PROA_TRY(const CertifiedKey made, make_server_certificate(ca, certificate));
   PROA_TRY(make_directory(options.directory + "/" + server.name));
-  PROA_TRY(write_file(files.ca_file, ca.certificate, kPublic));
+  if (!trusts_ca) PROA_TRY(write_file(files.ca_file, ca.certificate, kPublic));
+  if (trusts_other) line("new   " + files.ca_file + ", in place of another CA");
   PROA_TRY(write_file(files.key_file, made.key, kSecret));
   PROA_TRY(write_file(files.certificate_file, made.certificate, kPublic));
   line("new   " + files.certificate_file + " for " + address.host + ", valid for " +

@@ -142,6 +142,26 @@ class Tls(ProgramTest):
         self.assertEqual(after[0], before[0])
         self.assertFalse(set(after[1:]) & set(before[1:]))
 
+    def test_init_names_kept_certificates_of_another_ca(self):
+        cluster = self.cluster()
+        self.init(cluster)
+        again = ("tls", "init", self.made, "--cluster", cluster.list)
+        self.assertEqual(self.run_program(*again).stderr, "")
+        for name in ("ca.crt", "ca.key"):
+            (self.made / name).unlink()
+        self.assertIn("n1 refuses new certificates", self.run_program(*again).stderr)
+        self.assertIn("n1/ca.crt, in place of", self.init(cluster, "--renew"))
+        self.assertEqual((self.made / "n1/ca.crt").read_text(), (self.made / "ca.crt").read_text())
+
+    def test_renewing_keeps_a_second_ca_that_a_server_trusts(self):
+        cluster = self.cluster()
+        self.init(cluster)
+        self.run_program("tls", "init", self.directory / "other", "--cluster", cluster.list)
+        both = (self.made / "ca.crt").read_text() + (self.directory / "other/ca.crt").read_text()
+        (self.made / "n1/ca.crt").write_text(both)
+        self.init(cluster, "--renew")
+        self.assertEqual((self.made / "n1/ca.crt").read_text(), both)
+
     def test_a_start_with_missing_files_names_them(self):
         cluster = self.cluster(size=1)
         process = Process(cluster.command("n1", "--tls", self.made))
