@@ -184,6 +184,8 @@ Exit serve(const server::Settings& settings) {
   auto logger = make_reopenable_logger({.level = settings.log_level, .file = settings.log_file});
   if (!logger) return report(logger.error());
   warn_of_unknown_variables(**logger);
+  for (const std::string& warning : settings.warnings)
+    (*logger)->log(LogLevel::warn, warning);
   auto process = server::ServerProcess::open(settings, *logger);
   if (!process) return report_stop(process.error());
   line((*process)->banner());

@@ -368,7 +368,8 @@ std::string ServerProcess::banner() const {
   return std::string{"proa "} + kVersion + "   server " + identity.id().value + "\n" + "data     " +
          settings_.data + "\n" + "clients  " + client_port_->local_address().value + "\n" +
          "peers    " + peer_port_->local_address().value + "\n" +
-         (http_port_ ? "http     " + http_port_->local_address().value + "\n" : "") + "cluster  " +
+         (http_port_ ? "http     " + http_port_->local_address().value + "\n" : "") +
+         (settings_.tls.empty() ? "" : "tls      " + settings_.tls + "\n") + "cluster  " +
          to_string(settings_.cluster);
 }
 

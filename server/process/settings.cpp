@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <filesystem>
 #include <memory>
 
 #include "proa/base/host_port.hpp"
@@ -25,8 +26,24 @@ Result<void> set_name(Settings& settings, std::string_view value) {
   return {};
 }
 
+/// What shows that no shell has read the path, or that a line end came with it. Empty: nothing.
+std::string_view slip_in(std::string_view path) {
+  if (path.starts_with("~/")) return "begins with ~, which only a shell replaces";
+  if (path.starts_with('"') || path.starts_with('\'')) return "begins with a quotation mark";
+  if (path.find_first_of("\r\n") != std::string_view::npos) return "contains a line end";
+  if (path.starts_with(' ') || path.ends_with(' ') || path.ends_with('\t'))
+    return "begins or ends with a blank";
+  return {};
+}
+
 Result<void> set_data(Settings& settings, std::string_view value) {
   if (value.empty()) return invalid("it is empty; name a directory");
+  // A new directory would hide the data in the one that was meant.
+  std::error_code unknown;
+  if (const auto slip = slip_in(value); !slip.empty() && !std::filesystem::exists(value, unknown)) {
+    return invalid("the path " + std::string{slip} + ": " + quoted(value) +
+                   "; correct it, or create this directory if it is meant");
+  }
   settings.data = value;
   return {};
 }
@@ -211,6 +228,26 @@ std::string name_in(const Source& source, const Setting& setting) {
   return std::string{setting.key} + " in the settings file";
 }
 
+/// `--log-file= --tls=DIR` gives --log-file the value `--tls=DIR`.
+Result<void> check_has_value(std::string_view value) {
+  const std::string_view word = value.substr(0, value.find('='));
+  const auto is_word = [&](const Setting& setting) { return flag_of(setting) == word; };
+  if (word != "--config" && std::ranges::none_of(kSettings, is_word)) return {};
+  return invalid("it has no value before " + std::string{word} + "; give one, or leave it out");
+}
+
+/// An empty value turns the setting off. A variable that is not set gives one by mistake.
+void warn_of_hidden_value(Settings& settings, const Setting& setting, const Source& empty,
+                          std::span<const Source> others) {
+  for (const Source& other : others) {
+    const auto found = other.values.find(setting.key);
+    if (found == other.values.end() || found->second.empty()) continue;
+    return settings.warnings.push_back(name_in(empty, setting) + " is empty, so the server runs " +
+                                       "without " + name_in(other, setting) + " (" + found->second +
+                                       ")");
+  }
+}
+
 Result<void> check_whole(const Settings& settings) {
   if (settings.name.empty())
     return invalid("--name is missing; give this server a name, for example --name n1");
@@ -277,8 +314,10 @@ Result<Settings> make_settings(const Values& flags, const Values& environment, c
     for (const Source& source : sources) {
       const auto found = source.values.find(setting.key);
       if (found == source.values.end()) continue;
-      const auto applied = setting.apply(settings, found->second);
+      Result<void> applied = check_has_value(found->second);
+      if (applied) applied = setting.apply(settings, found->second);
       if (!applied) return invalid(name_in(source, setting) + ": " + applied.error().detail);
+      if (found->second.empty()) warn_of_hidden_value(settings, setting, source, sources);
       break;
     }
   }

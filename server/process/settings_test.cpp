@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <fstream>
 
 #include "proa/runtime/detail/temporary_directory.hpp"
@@ -33,6 +34,30 @@ TEST(Settings, AFlagWinsOverTheEnvironmentAndTheEnvironmentOverTheFile) {
   EXPECT_EQ(settings.election, 3s);
   EXPECT_EQ(settings.trailing, 5U);
   EXPECT_EQ(settings.self()->address, ServerAddress{"h1:7401"});
+}
+
+TEST(Settings, AnEmptyValueThatHidesAnotherGivesAWarning) {
+  const Settings settings = make_settings(good(), {{"tls", ""}}, {{"tls", "/tls"}}).value();
+  EXPECT_FALSE(settings.tls_options());
+  EXPECT_THAT(settings.warnings,
+              ::testing::ElementsAre("PROA_TLS is empty, so the server runs without tls in the "
+                                     "settings file (/tls)"));
+  EXPECT_TRUE(make_settings(good(), {{"tls", ""}}, {}).value().warnings.empty());
+}
+
+TEST(Settings, AFlagIsNotTheValueOfAnother) {
+  EXPECT_THAT(refusal_of("log_file", "--tls=/tls"), HasSubstr("no value before --tls;"));
+  EXPECT_THAT(refusal_of("data", "--config=p.toml"), HasSubstr("no value before --config;"));
+  EXPECT_EQ(refusal_of("log_file", "--a"), "");
+}
+
+TEST(Settings, ADataDirectoryWithASlipInItsPathMustExist) {
+  for (const char* const path : {"/d\r", "/d\n", "/d ", " /d", "~/d", "\"/d\"", "'/d'"})
+    EXPECT_THAT(refusal_of("data", path), HasSubstr("create this directory if it is meant"))
+        << path;
+  const detail::TemporaryDirectory directory;
+  std::filesystem::create_directory(directory / "d\r");
+  EXPECT_EQ(refusal_of("data", directory / "d\r"), "");
 }
 
 TEST(Settings, AnErrorNamesTheFlagTheValueAndTheAllowedValues) {
