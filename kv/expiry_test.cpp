@@ -88,6 +88,15 @@ TEST_F(ExpiringKeys, AreRemovedAFewWithEachEntry) {
   EXPECT_EQ(store.next_deadline(), std::nullopt);
 }
 
+TEST_F(ExpiringKeys, StayCountedAfterARestore) {
+  set(100, "k", after_seconds(1));
+  pass(200);
+  const std::string state = snapshot_of(store);
+  StringSource source{state};
+  ASSERT_TRUE(store.restore(source));
+  EXPECT_EQ(store.expired_key_count(), 1U);
+}
+
 // The leader's clock is ahead of the log when nothing was written for a while.
 TEST_F(ExpiringKeys, NeedAnEntryOfTheLogBeforeAReaderMissesThem) {
   set(100, "k", after_seconds(10));

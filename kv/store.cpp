@@ -91,6 +91,7 @@ Result<void> Store::restore(ByteSource& source) {
   State old = {.table = std::move(stored.table), .time = stored.log_time};
   state_.with([&](State& state) {
     std::swap(state, old);
+    state.table.add_expired(old.table.expired());
     update_figures(state.table);
   });
   return {};  // frees the old table outside the lock

@@ -80,7 +80,7 @@ class Store final : public Fsm {
   /// With keys that have expired and are not removed yet.
   std::uint64_t key_count() const;
   std::uint64_t expiring_key_count() const;  ///< keys that have a deadline
-  /// Keys removed after their deadline since the start, or since the last restore.
+  /// Keys removed after their deadline since the start.
   std::uint64_t expired_key_count() const;
   /// An estimate of the memory that keys and values use.
   std::uint64_t bytes() const;

@@ -72,6 +72,7 @@ class Table {
   UnixTime next_deadline() const;
   std::uint64_t expiring() const { return due_.size(); }  ///< number of keys that have a deadline
   std::uint64_t expired() const { return expired_; }      ///< number of keys that erase_due erased
+  void add_expired(std::uint64_t keys) { expired_ += keys; }
   /// Erases keys whose deadline is at or before `time`, the earliest first, and at most `keys_max`.
   void erase_due(UnixTime time, std::size_t keys_max);
 

@@ -87,7 +87,7 @@ void run_config_rewrite(Session& session, Arguments) {
 }
 
 void run_config_resetstat(Session& session, Arguments) {
-  session.server->counters = {};
+  session.server->counters = {.before = session.server->replica->status()};
   session.writer().simple("OK");
 }
 

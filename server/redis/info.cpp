@@ -98,10 +98,11 @@ void stats_section(InfoText& info, const ServerContext& server, const ReplicaSta
   info.line("total_connections_received", server.counters.connections);
   info.line("total_commands_processed", server.counters.commands);
   info.line("total_error_replies", server.counters.error_replies);
-  info.line("expired_keys", status.expired_keys);
+  const ReplicaStatus& before = server.counters.before;
+  info.line("expired_keys", status.expired_keys - before.expired_keys);
   info.line("evicted_keys", 0);
-  info.line("forwarded_writes", status.forwarded_writes);
-  info.line("forwarded_reads", status.forwarded_reads);
+  info.line("forwarded_writes", status.forwarded_writes - before.forwarded_writes);
+  info.line("forwarded_reads", status.forwarded_reads - before.forwarded_reads);
 }
 
 void replication_section(InfoText& info, const ReplicaStatus& status) {

@@ -154,8 +154,14 @@ TEST_F(ServerCommands, ConfigRefusesChanges) {
             "-ERR Unknown option or number of arguments for CONFIG SET - 'nosuch'\r\n");
   EXPECT_THAT(ask(client, "CONFIG SET timeout 1\r\n"), HasSubstr("not supported"));
   EXPECT_EQ(ask(client, "CONFIG GET nosuch\r\n"), "*0\r\n");
+  replica->now.expired_keys = replica->now.forwarded_reads = replica->now.forwarded_writes = 5;
   EXPECT_EQ(ask(client, "CONFIG RESETSTAT\r\n"), "+OK\r\n");
-  EXPECT_THAT(ask(client, "INFO stats\r\n"), HasSubstr("total_commands_processed:1\r\n"));
+  replica->now.expired_keys = replica->now.forwarded_reads = replica->now.forwarded_writes = 7;
+  const std::string stats = ask(client, "INFO stats\r\n");
+  for (const char* const line : {"total_commands_processed:1\r", "expired_keys:2\r",
+                                 "forwarded_reads:2\r", "forwarded_writes:2\r"}) {
+    EXPECT_THAT(stats, HasSubstr(line));
+  }
   Client& later = connect();
   EXPECT_EQ(ask(later, "CLIENT ID\r\n"), ":2\r\n");
 }

@@ -20,11 +20,12 @@ namespace proa::server {
 class ClientConnection;
 struct CommandSpec;
 
-/// Counted since the server started, for INFO.
+/// Counted since the start of the server or CONFIG RESETSTAT, for INFO.
 struct ServerCounters {
   std::uint64_t connections = 0;  ///< accepted
   std::uint64_t commands = 0;
   std::uint64_t error_replies = 0;
+  ReplicaStatus before = {};  ///< the counters of the replica at CONFIG RESETSTAT
 };
 
 /// The snapshots of SAVE and BGSAVE.
