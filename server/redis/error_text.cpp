@@ -39,6 +39,11 @@ std::string error_text_of_write(const Error& error) {
   return "TIMEOUT outcome unknown: the write may or may not have happened: " + error.detail;
 }
 
-std::string error_text_of_read(const Error& error) { return text_of_refusal(error); }
+std::string error_text_of_read(const Error& error) {
+  // The detail says that the request may have been executed. For a read that does not matter.
+  if (error.code == Errc::leadership_lost && error.leader)
+    return "TRYAGAIN not executed: the leader was lost or replaced before it answered this read";
+  return text_of_refusal(error);
+}
 
 }  // namespace proa::server

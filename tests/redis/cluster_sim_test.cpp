@@ -342,14 +342,15 @@ TEST_F(RedisCluster, AForwardedWriteHasAnUnknownOutcomeIfTheLeaderCrashes) {
   cluster.cut(gone, asked,
               testing::CutMode::hold);  // the leader receives requests, its replies are held back
   cluster.cut(gone, other_follower(), testing::CutMode::hold);
-  std::optional<ClientReply> answer;
-  client.ask(cluster.client_address(asked), {"SET", "k", "w"}, 20s,
-             [&](std::optional<ClientReply> reply) { answer = std::move(reply); });
+  std::vector<std::string> answers;
+  client.ask_all(cluster.client_address(asked), {{"SET", "k", "w"}, {"GET", "k"}}, 20s,
+                 [&](std::optional<ClientReply> reply) { answers.push_back(reply.value().text); });
   ASSERT_TRUE(cluster.run_for(50ms));
   cluster.crash(gone, Crash::power);
   ASSERT_TRUE(cluster.run_for(15s));
-  ASSERT_TRUE(answer);
-  EXPECT_THAT(answer->text, ::testing::StartsWith("TIMEOUT outcome unknown"));
+  ASSERT_EQ(answers.size(), 2U);
+  EXPECT_THAT(answers[0], ::testing::StartsWith("TIMEOUT outcome unknown"));
+  EXPECT_THAT(answers[1], ::testing::StartsWith("TRYAGAIN not executed: the leader was lost"));
 }
 
 }  // namespace
