@@ -302,6 +302,7 @@ void ClientConnection::end_write(const ExpectedReply& expected, const Result<kv:
   if (reply || reply.error().code == Errc::not_leader) all.set_lacks_leader(!reply);
   open_writes_ -= {1, expected.request_bytes};
   all.remove({1, expected.request_bytes});
+  session_.server->check_memory_again_if_full();
 }
 
 void ClientConnection::allow_giving_back(Read& read) {
@@ -318,7 +319,11 @@ void ClientConnection::allow_giving_back(Read& read) {
 
 void ClientConnection::submit_batches() {
   Replica& replica = *session_.server->replica;
-  if (!writes_.empty()) replica.write(std::exchange(writes_, {}));
+  if (!writes_.empty()) {
+    // The client's next command must find the memory that these writes free.
+    writes_.back().catches_up = session_.server->is_out_of_memory();
+    replica.write(std::exchange(writes_, {}));
+  }
   if (reads_await_room_) {
     const bool is_full = outbox_.bytes() >= session_.server->options.unsent_bytes_max;
     if (is_full || replies_.is_next_known()) return;

@@ -74,6 +74,9 @@ struct ServerContext {
     }
     return replica_bytes + client_bytes > options.memory_max;
   }
+  void check_memory_again_if_full() {
+    if (replica_bytes + client_bytes > options.memory_max) next_memory_check = {};
+  }
 
   static constexpr Duration kMemoryCheckPause = std::chrono::milliseconds{1};
   Instant next_memory_check = {};

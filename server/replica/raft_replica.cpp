@@ -12,6 +12,7 @@ namespace {
 
 constexpr Duration kAddressLimit = std::chrono::seconds{3};
 constexpr Duration kAddressCheckPause = std::chrono::seconds{1};
+constexpr Duration kCatchUpLimit = std::chrono::seconds{1};
 
 Result<kv::Reply> reply_of(Result<Applied> applied) {
   if (!applied) {
@@ -167,15 +168,45 @@ ReplicaStatus RaftReplica::status() const {
           .followers = static_cast<std::size_t>(std::ranges::count_if(now.peers, answers))};
 }
 
+/// Runs `then` when this server has applied what the leader has committed. It also runs it after
+/// kCatchUpLimit or an error: the callers work without a leader, too.
+void RaftReplica::catch_up(Fn<void()> then) {
+  if (leads() || !status_.leader) return then();
+  const Instant limit = parts_.runtime->now() + kCatchUpLimit;
+  auto on_index = [weak = weak_from_this(), limit,
+                   then = std::move(then)](const Result<LogIndex>& index) mutable {
+    const auto self = weak.lock();
+    if (self == nullptr || !index) return then();
+    const Duration left = limit - self->parts_.runtime->now();
+    if (left <= Duration{}) return then();
+    self->raft().wait_applied(*index).within(left).then(
+        [then = std::move(then)](const Result<LogIndex>&) mutable { then(); });
+  };
+  raft().read_index().within(kCatchUpLimit).then(std::move(on_index));
+}
+
 void RaftReplica::snapshot(Fn<void(Result<void>)> done) {
-  raft().snapshot().then([done = std::move(done)](Result<SnapshotMeta> stored) mutable {
-    const bool has_everything =
-        stored.has_value() || stored.error().code == Errc::nothing_new_to_snapshot;
-    done(has_everything ? Result<void>{} : fail(std::move(stored).error()));
+  catch_up([weak = weak_from_this(), done = std::move(done)]() mutable {
+    const auto self = weak.lock();
+    if (self == nullptr) return done(fail(stopped_error()));
+    self->raft().snapshot().then([done = std::move(done)](Result<SnapshotMeta> stored) mutable {
+      const bool has_everything =
+          stored.has_value() || stored.error().code == Errc::nothing_new_to_snapshot;
+      done(has_everything ? Result<void>{} : fail(std::move(stored).error()));
+    });
   });
 }
 
 // ---- Writes ----
+
+ReplyDone RaftReplica::after_catching_up(ReplyDone done) {
+  return [weak = weak_from_this(), done = std::move(done)](Result<kv::Reply> reply) mutable {
+    const auto self = weak.lock();
+    if (self == nullptr || !reply) return done(std::move(reply));
+    self->catch_up(
+        [done = std::move(done), reply = std::move(reply)]() mutable { done(std::move(reply)); });
+  };
+}
 
 void RaftReplica::write(std::vector<Write> batch) {
   if (!may_wait()) {
@@ -185,8 +216,10 @@ void RaftReplica::write(std::vector<Write> batch) {
   if (!leads()) forwarded_writes_ += batch.size();
   std::vector<CommandWithExtensions> commands;
   commands.reserve(batch.size());
-  for (Write& one : batch)
+  for (Write& one : batch) {
     commands.push_back({.command = std::move(one.command), .client = one.client});
+    if (one.catches_up) one.done = after_catching_up(std::move(one.done));
+  }
   std::vector<Future<Applied>> futures = raft().apply_all(std::move(commands));
   for (std::size_t i = 0; i < batch.size(); ++i) {
     std::move(futures[i]).then([done = std::move(batch[i].done)](Result<Applied> applied) mutable {

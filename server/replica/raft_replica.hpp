@@ -75,6 +75,8 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void request_client_address(Term term);
   void on_client_address(const Result<SharedBytes>& answer);
   void check_client_address_later();
+  void catch_up(Fn<void()> then);
+  ReplyDone after_catching_up(ReplyDone done);
 
   void try_read(PendingReads reads);
   void retry_read(PendingReads reads, Error why);

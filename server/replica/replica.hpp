@@ -36,6 +36,8 @@ struct Write {
   /// Writes with the same number are executed in the order of the calls; the others may change
   /// places when the leader changes.
   std::uint64_t client = 0;
+  /// A follower has the reply before it has applied the write. With this it catches up first.
+  bool catches_up = false;
 };
 struct Read {
   kv::Query query = {};
@@ -82,8 +84,9 @@ class Replica {
   virtual std::uint64_t stored_bytes() const { return 0; }
   /// Bytes of the requests that other servers have sent and that are not answered yet.
   virtual std::uint64_t forwarded_bytes() const { return 0; }
-  /// Stores a snapshot on this server, unless the last one has everything. `done` runs once, on the
-  /// loop. Errors: not_leader, the server is starting; those of Raft::snapshot.
+  /// Stores a snapshot on this server, unless the last one has everything. A follower catches up
+  /// first. `done` runs once, on the loop. Errors: not_leader, the server is starting; those of
+  /// Raft::snapshot.
   virtual void snapshot(Fn<void(Result<void>)> done) {
     done(refused(Errc::not_leader, "this server is starting"));
   }
