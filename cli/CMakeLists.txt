@@ -15,4 +15,4 @@ proa_library(cli
           output.cpp program.cpp recover_command.cpp redis_client.cpp serve_command.cpp
           service_manager.cpp status_command.cpp tls_command.cpp version_command.cpp
   LINK    CLI11::CLI11 Boost::headers Boost::json
-  TESTS   cluster_view_test.cpp output_test.cpp)
+  TESTS   backup_file_test.cpp cluster_view_test.cpp output_test.cpp)

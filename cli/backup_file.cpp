@@ -1,6 +1,7 @@
 #include "cli/backup_file.hpp"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -35,24 +36,60 @@ Failure damaged(const std::string& path, const std::string& why) {
 
 std::string footer(std::uint32_t crc) { return "\ncrc32c " + to_hex(crc, 8) + "\n"; }
 
+/// Also refuses a link that leads nowhere, such as to a disk that is not mounted.
+Result<void> check_is_free(const std::string& path) {
+  std::error_code unknown;  // creating the file then names the reason
+  if (!std::filesystem::exists(std::filesystem::symlink_status(path, unknown))) return {};
+  return refused(Errc::invalid_config, path + " exists; choose another name or remove it");
+}
+
+/// Some file systems cannot sync a directory, and a user may not be allowed to read it.
+Result<void> sync_name(const std::string& path) {
+  const std::string directory = std::filesystem::absolute(path).parent_path();
+  const int parent = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (parent < 0) return {};
+  Result<void> synced;
+  if (::fsync(parent) != 0 && (errno == EIO || errno == ENOSPC || errno == EDQUOT))
+    synced = failed("sync the directory of", path);
+  ::close(parent);
+  return synced;
+}
+
 }  // namespace
 
 // ---- Writing ----
 
 Result<BackupWriter> BackupWriter::create(const std::string& path, const BackupMeta& meta) {
-  std::error_code ignored;
-  if (std::filesystem::exists(path, ignored))
-    return refused(Errc::invalid_config, path + " exists; choose another name or remove it");
+  PROA_TRY(check_is_free(path));
   BackupWriter writer;
-  writer.file_.reset(std::fopen(unfinished(path).c_str(), "we"));
-  if (writer.file_ == nullptr) return failed("create", unfinished(path));
-  writer.path_ = path;
+  PROA_TRY(writer.open(path));
   std::string header{kTitle};
   header.append(kFormat).append("\nterm ").append(to_string(meta.last.term));
   header.append("\nindex ").append(to_string(meta.last.index));
   header.append("\nbytes ").append(std::to_string(meta.bytes)).append("\n");
   PROA_TRY(writer.write(view_of(header)));
   return writer;
+}
+
+/// Takes over the file of an interrupted backup, but not that of a running one, a link or a pipe.
+Result<void> BackupWriter::open(const std::string& path) {
+  const std::string part = unfinished(path);
+  const int number =
+      ::open(part.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666);
+  if (number < 0) return failed("create", part);
+  decltype(file_) file{::fdopen(number, "w"), &std::fclose};
+  if (file == nullptr) {
+    const Failure why = failed("create", part);
+    ::close(number);
+    return why;
+  }
+  if (::flock(number, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    return refused(Errc::busy, "another backup writes " + part + "; choose another name");
+  PROA_TRY(check_is_free(path));  // another backup may just have renamed this file
+  if (::ftruncate(number, 0) != 0) return failed("empty", part);
+  file_ = std::move(file);
+  path_ = path;
+  return {};
 }
 
 BackupWriter::~BackupWriter() {
@@ -78,14 +115,10 @@ Result<void> BackupWriter::sync() {
 Result<void> BackupWriter::finish() {
   PROA_TRY(write(view_of(footer(crc_))));
   PROA_TRY(sync());
+  PROA_TRY(check_is_free(path_));
   if (std::rename(unfinished(path_).c_str(), path_.c_str()) != 0) return failed("create", path_);
   file_.reset();
-  const std::string directory = std::filesystem::absolute(path_).parent_path();
-  const int parent = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (parent < 0) return {};  // the file is whole; only a crash right now could lose its name
-  ::fsync(parent);
-  ::close(parent);
-  return {};
+  return sync_name(path_);
 }
 
 // ---- Reading ----

@@ -23,7 +23,7 @@ struct BackupMeta {
 /// one.
 class BackupWriter {
  public:
-  /// Errors: invalid_config, the file exists; io_error.
+  /// Errors: invalid_config, the file exists; busy, another backup writes it; io_error.
   static Result<BackupWriter> create(const std::string& path, const BackupMeta& meta);
   BackupWriter(BackupWriter&&) = default;
   BackupWriter& operator=(BackupWriter&&) = delete;
@@ -34,6 +34,7 @@ class BackupWriter {
 
  private:
   BackupWriter() = default;
+  Result<void> open(const std::string& path);
   Result<void> sync();
 
   std::string path_ = {};

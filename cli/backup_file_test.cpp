@@ -1,0 +1,56 @@
+#include "cli/backup_file.hpp"
+
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "proa/runtime/detail/temporary_directory.hpp"
+
+namespace proa::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+class BackupFile : public ::testing::Test {
+ public:
+  Result<BackupWriter> create() const { return BackupWriter::create(path, {}); }
+
+  detail::TemporaryDirectory directory;
+  std::string path = directory / "monday";
+  std::string part = path + ".part";
+};
+
+TEST_F(BackupFile, TakesOverTheFileOfAnInterruptedBackupButNotOfARunningOne) {
+  std::ofstream{part} << std::string(1000, 'x');
+  BackupWriter first = create().value();
+  EXPECT_EQ(create().error().code, Errc::busy);
+  EXPECT_TRUE(first.finish());
+  EXPECT_TRUE(BackupReader::open(path));
+}
+
+TEST_F(BackupFile, ReplacesNoFileThatHasAppearedMeanwhile) {
+  BackupWriter writer = create().value();
+  std::ofstream{path} << "x";
+  EXPECT_FALSE(writer.finish());
+  EXPECT_EQ(fs::file_size(path), 1U);
+}
+
+TEST_F(BackupFile, ReplacesNoLinkThatLeadsNowhere) {
+  fs::create_symlink(directory / "not/mounted", path);
+  EXPECT_FALSE(create());
+}
+
+TEST_F(BackupFile, IsNotWrittenThroughALinkOrAPipe) {
+  std::ofstream{directory / "other"} << "x";
+  fs::create_symlink(directory / "other", part);
+  EXPECT_FALSE(create());
+  EXPECT_EQ(fs::file_size(directory / "other"), 1U);
+  fs::remove(part);
+  ASSERT_EQ(::mkfifo(part.c_str(), 0600), 0);
+  EXPECT_FALSE(create());
+}
+
+}  // namespace
+}  // namespace proa::cli
