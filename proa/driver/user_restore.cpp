@@ -6,6 +6,18 @@
 #include "proa/driver/log.hpp"
 
 namespace proa::driver {
+namespace {
+
+/// False: the log needs a snapshot, and none is left. A store that has kept its old snapshots may
+/// list them only once the refused one is gone.
+Result<bool> take_back(SnapshotStore& snapshots, const std::string& id, bool needs_one) {
+  PROA_TRY(snapshots.remove(id));
+  if (!needs_one) return true;
+  PROA_TRY(const std::vector<SnapshotMeta> left, snapshots.list());
+  return !left.empty();
+}
+
+}  // namespace
 
 void UserRestore::start(RestoreCall call) {
   parts_.metrics->increment(metric::kRestore, 1);
@@ -84,11 +96,11 @@ void UserRestore::on_refused(const core::RestoreOrder& order, const std::string&
     return around_.turn.stop_after(std::move(why));
   }
   const bool needs_one = around_.core.view().snapshot.index != LogIndex{};
-  const Result<bool> removed = remove_refused(*parts_.snapshots, id, needs_one);
+  const Result<bool> removed = take_back(*parts_.snapshots, id, needs_one);
   if (removed && *removed) {
     return around_.turn.step(core::RestoreEnded{.id = order.id, .error = std::move(why)});
   }
-  why.detail += removed ? kOnlySnapshotAdvice : "; it stays stored: " + removed.error().detail;
+  why.detail += removed ? kOnlySnapshotAdvice : "; it may stay stored: " + removed.error().detail;
   around_.turn.stop_after(std::move(why));
 }
 

@@ -7,9 +7,11 @@
 #include "proa/node/bootstrap.hpp"
 #include "proa/node/detail/memory_servers_test.hpp"
 #include "proa/node/raft.hpp"
+#include "proa/store/file_snapshot_store.hpp"
 #include "proa/store/memory_log_store.hpp"
 #include "proa/store/memory_snapshot_store.hpp"
 #include "proa/store/memory_stable_store.hpp"
+#include "proa/testing/sim/sim_file_system.hpp"
 #include "proa/testing/sim/sim_runtime.hpp"
 #include "proa/transport/direct_transport.hpp"
 
@@ -270,6 +272,21 @@ TEST_F(ABackup, ThatIsRefusedAndHasReplacedTheOnlySnapshotStopsTheServer) {
   const Result<Error> why = await(nodes["a"].raft->stopped());
   ASSERT_TRUE(why);
   EXPECT_NE(why->detail.find("Keep two snapshots"), std::string::npos) << why->detail;
+}
+
+TEST_F(ABackup, ThatIsRefusedLeavesTheOnlySnapshotOfAFileStore) {
+  const auto disk = std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1);
+  nodes["a"].snapshots = std::make_shared<FileSnapshotStore>(
+      std::make_shared<testing::SimFileSystem>(disk), "/data", FileSnapshotOptions{.retain = 1});
+  found("a");
+  write("x");
+  const SnapshotMeta own = await(nodes["a"].raft->snapshot()).value();
+  expect_refusal(await(restore("a", "corrupt")), Errc::corrupt);
+  EXPECT_EQ(nodes["a"].snapshots->list()->front().id, own.id);
+  write("y");
+  stop("a");
+  start("a");
+  EXPECT_TRUE(all_hold("xy"));
 }
 
 // Both leaders would choose the index after that of the backup.

@@ -55,7 +55,7 @@ struct MemoryServers : ::testing::Test {
     Config config = {};
     std::shared_ptr<MemoryLogStore> logs = std::make_shared<MemoryLogStore>();
     std::shared_ptr<MemoryStableStore> stable = std::make_shared<MemoryStableStore>();
-    std::shared_ptr<MemorySnapshotStore> snapshots = std::make_shared<MemorySnapshotStore>(2);
+    std::shared_ptr<SnapshotStore> snapshots = std::make_shared<MemorySnapshotStore>(2);
     std::shared_ptr<NotingFsm> fsm = {};
     std::unique_ptr<Raft> raft = {};
     Stores stores() const { return {.logs = *logs, .stable = *stable, .snapshots = *snapshots}; }
