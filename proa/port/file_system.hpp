@@ -82,6 +82,8 @@ class FileSystem {
   virtual std::uint64_t capacity(const std::string& /*path*/) { return 0; }
   /// What still fits there; UINT64_MAX: unknown.
   virtual std::uint64_t free_bytes(const std::string& /*path*/) { return UINT64_MAX; }
+  /// Whether `path` is a symbolic link. The other functions follow one, except rename and remove.
+  virtual bool is_link(const std::string& /*path*/) { return false; }
 };
 
 }  // namespace proa

@@ -285,6 +285,11 @@ std::uint64_t PosixFileSystem::free_bytes(const std::string& path) {
   return std::uint64_t{facts.f_bavail} * facts.f_frsize;
 }
 
+bool PosixFileSystem::is_link(const std::string& path) {
+  struct stat facts = {};
+  return ::lstat(path.c_str(), &facts) == 0 && S_ISLNK(facts.st_mode);
+}
+
 std::size_t PosixFileSystem::block_bytes(const std::string& path) {
   // st_blksize is the preferred size of reads, on some file systems a whole record.
   const std::size_t device = physical_block_bytes(path);

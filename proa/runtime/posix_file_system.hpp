@@ -27,6 +27,7 @@ class PosixFileSystem : public FileSystem {
   std::size_t block_bytes(const std::string& path) override;
   std::uint64_t capacity(const std::string& path) override;
   std::uint64_t free_bytes(const std::string& path) override;
+  bool is_link(const std::string& path) override;
 };
 
 }  // namespace proa

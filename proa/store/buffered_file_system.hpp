@@ -54,6 +54,7 @@ class BufferedFileSystem final : public FileSystem {
   std::size_t block_bytes(const std::string& path) override { return below_->block_bytes(path); }
   std::uint64_t capacity(const std::string& path) override { return below_->capacity(path); }
   std::uint64_t free_bytes(const std::string& path) override { return below_->free_bytes(path); }
+  bool is_link(const std::string& path) override { return below_->is_link(path); }
 
  private:
   struct Names {

@@ -113,12 +113,17 @@ class FileSnapshotStore::Folder {
     return {};
   }
 
+  /// Leaves what is not ours: the target of a link, and other files with their directory.
   Result<void> remove(const std::string& name) {
+    if (files_->is_link(path(name))) return files_->remove(path(name));
     PROA_TRY(const auto entries, files_->list(path(name)));
+    const auto is_ours = [](const DirectoryEntry& entry) {
+      return entry.name == kMetaName || entry.name == kStateName;
+    };
     for (const DirectoryEntry& entry : entries) {
-      PROA_TRY(files_->remove(store::join(path(name), entry.name)));
+      if (is_ours(entry)) PROA_TRY(files_->remove(store::join(path(name), entry.name)));
     }
-    return files_->remove(path(name));
+    return std::ranges::all_of(entries, is_ours) ? files_->remove(path(name)) : Result<void>{};
   }
 
   Result<store::MetaFile> read_meta(const std::string& name) const {
@@ -154,7 +159,8 @@ class FileSnapshotStore::Folder {
       if (!there) continue;
       auto meta = read_meta(entry.name);
       if (!meta && meta.error().code == Errc::io_error) return fail(std::move(meta).error());
-      if (meta) metas.push_back(std::move(meta->meta));
+      // A copy under another name cannot be opened by its id, and must not count for `retain`.
+      if (meta && meta->meta.id == entry.name) metas.push_back(std::move(meta->meta));
     }
     std::sort(metas.begin(), metas.end(), newer);
     return metas;
