@@ -82,6 +82,7 @@ Result<SharedBytes> wait_for_snapshot(AdminClient& client, const Server& at, Cal
 }
 
 Result<BackupMeta> back_up(AdminClient& client, const std::string& path, Duration timeout) {
+  PROA_TRY(BackupWriter file, BackupWriter::create(path));  // before the leader ends another backup
   PROA_TRY(const Server leader, client.wait_for_leader());
   PROA_TRY(const SharedBytes begun,
            wait_for_snapshot(client, leader, CallKind::backup, {}, timeout));
@@ -92,7 +93,7 @@ Result<BackupMeta> back_up(AdminClient& client, const std::string& path, Duratio
   meta.last.index = {reader.u64()};
   meta.bytes = reader.u64();
   PROA_TRY(reader.finish("the answer"));
-  PROA_TRY(BackupWriter file, BackupWriter::create(path, meta));
+  PROA_TRY(file.begin(meta));
   Progress progress{"backup ", meta.bytes};
   for (std::uint64_t received = 0; received < meta.bytes;) {
     PROA_TRY(const SharedBytes answer, client.call(leader.address, CallKind::backup_piece,

@@ -59,16 +59,19 @@ Result<void> sync_name(const std::string& path) {
 
 // ---- Writing ----
 
-Result<BackupWriter> BackupWriter::create(const std::string& path, const BackupMeta& meta) {
+Result<BackupWriter> BackupWriter::create(const std::string& path) {
   PROA_TRY(check_is_free(path));
   BackupWriter writer;
   PROA_TRY(writer.open(path));
+  return writer;
+}
+
+Result<void> BackupWriter::begin(const BackupMeta& meta) {
   std::string header{kTitle};
   header.append(kFormat).append("\nterm ").append(to_string(meta.last.term));
   header.append("\nindex ").append(to_string(meta.last.index));
   header.append("\nbytes ").append(std::to_string(meta.bytes)).append("\n");
-  PROA_TRY(writer.write(view_of(header)));
-  return writer;
+  return write(view_of(header));
 }
 
 /// Takes over the file of an interrupted backup, but not that of a running one, a link or a pipe.

@@ -24,11 +24,12 @@ struct BackupMeta {
 class BackupWriter {
  public:
   /// Errors: invalid_config, the file exists; busy, another backup writes it; io_error.
-  static Result<BackupWriter> create(const std::string& path, const BackupMeta& meta);
+  static Result<BackupWriter> create(const std::string& path);
   BackupWriter(BackupWriter&&) = default;
   BackupWriter& operator=(BackupWriter&&) = delete;
   ~BackupWriter();  ///< removes an unfinished file
 
+  Result<void> begin(const BackupMeta& meta);  ///< once, before write()
   Result<void> write(ByteView bytes);
   Result<void> finish();
 

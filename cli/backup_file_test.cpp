@@ -15,7 +15,7 @@ namespace fs = std::filesystem;
 
 class BackupFile : public ::testing::Test {
  public:
-  Result<BackupWriter> create() const { return BackupWriter::create(path, {}); }
+  Result<BackupWriter> create() const { return BackupWriter::create(path); }
 
   detail::TemporaryDirectory directory;
   std::string path = directory / "monday";
@@ -26,6 +26,7 @@ TEST_F(BackupFile, TakesOverTheFileOfAnInterruptedBackupButNotOfARunningOne) {
   std::ofstream{part} << std::string(1000, 'x');
   BackupWriter first = create().value();
   EXPECT_EQ(create().error().code, Errc::busy);
+  EXPECT_TRUE(first.begin({}));
   EXPECT_TRUE(first.finish());
   EXPECT_TRUE(BackupReader::open(path));
 }

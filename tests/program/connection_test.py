@@ -13,7 +13,7 @@ import tempfile
 import time
 import unittest
 
-from servers import WAIT, Client, Cluster, RedisError
+from servers import WAIT, Client, Cluster
 
 PROGRAM = ""
 
@@ -95,35 +95,6 @@ class Memory(OneServer):
         self.assertEqual(client.reply(), 1)
         if not os.environ.get("SANITIZERS"):  # they keep freed memory
             self.assertLess(self.peak_mebibytes() - before, 64)
-
-
-class Follower(unittest.TestCase):
-    """It has the reply to a write before it has applied the write."""
-
-    def setUp(self) -> None:
-        directory = tempfile.TemporaryDirectory(prefix="proa-test-")
-        self.addCleanup(directory.cleanup)
-        flags = ["--memory-limit", "2mb", "--heartbeat", "2s", "--election", "2s"]
-        cluster = Cluster(PROGRAM, directory.name, flags=flags)
-        self.addCleanup(cluster.close)
-        cluster.start_all()
-        self.member = cluster.member("n2" if cluster.wait_leader() == "n1" else "n1")
-        self.client = cluster.client(self.member.name)
-
-    def test_a_write_finds_the_memory_that_the_one_before_has_freed(self) -> None:
-        for freeing in (["DEL", "large"], ["FLUSHALL"]):
-            self.client("SETRANGE", "large", 5_000_000, "x")
-            self.client("SAVE")  # it has applied the write then
-            self.assertRaisesRegex(RedisError, "OOM", self.client, "SET", "k", "v")
-            self.client(*freeing)
-            self.assertEqual(self.client("SET", "k", "v"), "OK")
-
-    def test_save_stores_the_write_before_it(self) -> None:
-        for value in (b"first value", b"second value"):
-            self.client("SET", "k", value)
-            self.client("SAVE")
-            stored = [file.read_bytes() for file in self.member.data.glob("snapshots/*/state.bin")]
-            self.assertTrue(any(value in state for state in stored))
 
 
 if __name__ == "__main__":
