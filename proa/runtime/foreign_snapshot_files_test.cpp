@@ -69,5 +69,12 @@ TEST_F(ForeignSnapshotFiles, ACopyDisplacesNoSnapshot) {
   EXPECT_TRUE(fs::exists(second.string() + ".bak/state.bin"));
 }
 
+TEST_F(ForeignSnapshotFiles, AStoreWhoseOnlySnapshotIsRenamedIsNotEmpty) {
+  const fs::path only = take();
+  fs::rename(only, only.string() + ".bak");
+  ASSERT_EQ(store.list()->size(), 1U);
+  EXPECT_EQ(store.open(store.list()->front().id).error().code, Errc::snapshot_not_found);
+}
+
 }  // namespace
 }  // namespace proa

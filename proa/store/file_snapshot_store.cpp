@@ -150,7 +150,9 @@ class FileSnapshotStore::Folder {
 
   /// All finished snapshots with a valid meta.json, newest first. An I/O error is returned and not
   /// taken for damage: the log may need this snapshot, and the next try may read it.
-  Result<std::vector<SnapshotMeta>> list_all() const {
+  /// `misnamed` gets those whose directory has another name than their id, such as copies. They
+  /// cannot be opened, and must not count for `retain`.
+  Result<std::vector<SnapshotMeta>> list_all(std::vector<SnapshotMeta>* misnamed = nullptr) const {
     PROA_TRY(const auto entries, files_->list(root_));
     std::vector<SnapshotMeta> metas;
     for (const DirectoryEntry& entry : entries) {
@@ -159,8 +161,12 @@ class FileSnapshotStore::Folder {
       if (!there) continue;
       auto meta = read_meta(entry.name);
       if (!meta && meta.error().code == Errc::io_error) return fail(std::move(meta).error());
-      // A copy under another name cannot be opened by its id, and must not count for `retain`.
-      if (meta && meta->meta.id == entry.name) metas.push_back(std::move(meta->meta));
+      if (!meta) continue;
+      if (meta->meta.id == entry.name) {
+        metas.push_back(std::move(meta->meta));
+      } else if (misnamed != nullptr) {
+        misnamed->push_back(std::move(meta->meta));
+      }
     }
     std::sort(metas.begin(), metas.end(), newer);
     return metas;
@@ -337,7 +343,10 @@ Result<std::unique_ptr<SnapshotSink>> FileSnapshotStore::create(const SnapshotMe
 }
 
 Result<std::vector<SnapshotMeta>> FileSnapshotStore::list() const {
-  PROA_TRY(auto metas, folder_->list_all());
+  std::vector<SnapshotMeta> misnamed;
+  PROA_TRY(auto metas, folder_->list_all(&misnamed));
+  // The server has state, and its start then names the id that it cannot find.
+  if (metas.empty() && !misnamed.empty()) metas.push_back(std::ranges::min(misnamed, newer));
   if (metas.size() > folder_->retain()) metas.resize(folder_->retain());
   return metas;
 }
