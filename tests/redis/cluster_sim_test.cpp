@@ -29,7 +29,7 @@ testing::SimClusterOptions options(std::uint64_t seed) {
   testing::SimClusterOptions options{.seed = seed, .servers = 3, .wire = testing::Wire::bytes};
   options.config.heartbeat_timeout = options.config.election_timeout = 200ms;
   options.config.leader_lease_timeout = 100ms;
-  add_redis_service(options);
+  add_redis_service(options, {}, /*memory_max=*/1 << 20);
   return options;
 }
 
@@ -98,6 +98,25 @@ TEST_F(RedisCluster, AFollowerReturnsTheErrorsOfTheStore) {
   EXPECT_EQ(ask(follower(), {"INCR", "k"}),
             (ClientReply{.type = ReplyType::error,
                          .text = "ERR value is not an integer or out of range"}));
+}
+
+// A follower has the reply to a write before it has applied the write.
+TEST_F(RedisCluster, AWriteAtAFollowerFindsTheMemoryThatTheOneBeforeHasFreed) {
+  for (const std::vector<std::string_view>& freeing :
+       {std::vector<std::string_view>{"DEL", "large"}, {"FLUSHALL"}}) {
+    EXPECT_EQ(ask(follower(), {"SETRANGE", "large", "2000000", "x"})->text, "2000001");
+    ASSERT_TRUE(cluster.run_for(1s));
+    EXPECT_THAT(ask(follower(), {"SET", "k", "v"})->text, ::testing::StartsWith("OOM"));
+    ask(follower(), freeing);
+    EXPECT_EQ(ask(follower(), {"SET", "k", "v"}), kOk);
+  }
+}
+
+TEST_F(RedisCluster, SaveAtAFollowerStoresTheWriteBeforeIt) {
+  EXPECT_EQ(ask(follower(), {"SET", "k", "v"}), kOk);
+  const LogIndex written = cluster.raft(leader())->status().commit_index;
+  EXPECT_EQ(ask(follower(), {"SAVE"}), kOk);
+  EXPECT_EQ(cluster.raft(follower())->status().snapshot.index, written);
 }
 
 TEST_F(RedisCluster, AFollowerKnowsTheClientAddressOfTheLeader) {

@@ -13,7 +13,8 @@ struct RedisService {
   std::shared_ptr<server::RaftReplica> replica;
   server::RedisServer redis;
 
-  RedisService(const testing::ProcessParts& parts, const std::string& client_address)
+  RedisService(const testing::ProcessParts& parts, const std::string& client_address,
+               std::uint64_t memory_max)
       : replica(
             server::RaftReplica::create({.runtime = parts.runtime,
                                          .raft = parts.raft,
@@ -21,7 +22,7 @@ struct RedisService {
                                          .self = {"s" + std::to_string(parts.server + 1)},
                                          .client_address = client_address,
                                          .calls = parts.call_server->port()})),
-        redis(parts.runtime, parts.clients, replica) {
+        redis(parts.runtime, parts.clients, replica, {.memory_max = memory_max}) {
     replica->serve(*parts.call_server);
     Fn<void()> start = [&parts] { PROA_ASSERT(parts.call_server->start().has_value()); };
     parts.runtime->run_on_loop(start);
@@ -32,13 +33,14 @@ struct RedisService {
 }  // namespace
 
 void add_redis_service(testing::SimClusterOptions& options,
-                       const std::shared_ptr<const std::string>& client_address) {
+                       const std::shared_ptr<const std::string>& client_address,
+                       std::uint64_t memory_max) {
   server::forward_writes(options.config);
   options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
-  options.make_service =
-      [client_address](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
+  options.make_service = [client_address,
+                          memory_max](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
     return std::make_shared<RedisService>(
-        parts, client_address ? *client_address : parts.clients->local_address().value);
+        parts, client_address ? *client_address : parts.clients->local_address().value, memory_max);
   };
 }
 

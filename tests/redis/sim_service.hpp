@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -10,6 +11,7 @@ namespace proa::redis {
 /// Each server gets a kv::Store as its state machine and a Redis server. With `client_address`, a
 /// server that starts tells the others this text in place of the address where it listens.
 void add_redis_service(testing::SimClusterOptions& options,
-                       const std::shared_ptr<const std::string>& client_address = {});
+                       const std::shared_ptr<const std::string>& client_address = {},
+                       std::uint64_t memory_max = 0);
 
 }  // namespace proa::redis
