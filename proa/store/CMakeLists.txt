@@ -21,7 +21,7 @@ proa_library(store
   TESTS   buffered_file_system_test.cpp file_snapshot_store_test.cpp file_stable_store_test.cpp log_outline_test.cpp
           memory_stores_test.cpp peers_json_test.cpp storage_test.cpp wal_damage_test.cpp
           wal_format_test.cpp wal_full_disk_test.cpp wal_interrupted_read_test.cpp
-          wal_misplaced_batch_test.cpp wal_sizes_test.cpp wal_test.cpp
+          wal_lost_segment_test.cpp wal_misplaced_batch_test.cpp wal_sizes_test.cpp wal_test.cpp
   TEST_DEPS testing
   LINK    Boost::json)
 proa_define_folders(file_snapshot_store_test.cpp)

@@ -35,6 +35,7 @@ class Recovery {
   Result<void> replay_from(std::size_t start);
   Result<void> replay_segment(bool is_first);
   Result<void> check_header_of(const Candidate& candidate, bool is_first) const;
+  Result<void> check_is_newest() const;
   Result<void> replay_footer(const Footer& footer);
   Result<void> scan();
   Result<bool> scan_batch();
@@ -200,7 +201,7 @@ Result<void> Recovery::replay_segment(bool is_first) {
     if (footer) return replay_footer(*footer);
   }
   PROA_TRY(scan());
-  if (is_last()) return {};
+  if (is_last()) return check_is_newest();
   if (!log_.tail.sealed) {
     return corrupt(log_.tail.end, "a batch is damaged, and later segments follow");
   }
@@ -209,6 +210,17 @@ Result<void> Recovery::replay_segment(bool is_first) {
                                             .last_batch = log_.tail.last_batch,
                                             .last_chain = log_.tail.last_chain}});
   return {};
+}
+
+/// A segment gets its footer only when the next one is durable.
+Result<void> Recovery::check_is_newest() const {
+  if (!log_.tail.sealed) return {};
+  PROA_TRY(const auto footer, read_footer(segment()));
+  if (!footer) return {};
+  return fail(Errc::corrupt, segment().file->path() +
+                                 ": the segment after it, with the entries from " +
+                                 to_string(log_.outline.next()) +
+                                 " on, is missing or has no header" + kDamageAdvice);
 }
 
 Result<void> Recovery::replay_footer(const Footer& footer) {
