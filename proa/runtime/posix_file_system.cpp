@@ -129,8 +129,9 @@ std::string holder_of(const UniqueFd& fd) {
 }
 
 Failure locked(const std::string& path, const UniqueFd& fd) {
-  return fail(Errc::busy, path + " is locked by " + holder_of(fd) +
-                              "; stop it, or give this server another directory");
+  return fail(Errc::busy,
+              path + " is locked by " + holder_of(fd) +
+                  "; stop it, or give this server another directory. Do not remove the file");
 }
 
 Result<std::size_t> number_in(const std::string& path) {

@@ -8,9 +8,11 @@ namespace proa::server {
 
 namespace {
 constexpr Duration kPause = std::chrono::milliseconds{250};
+/// Each move waits so long if the old address is silent.
+constexpr Duration kOldAddressLimit = std::chrono::seconds{1};
 }  // namespace
 
-void Promotion::start(Fn<void()> done) {
+void Promotion::start(Done done) {
   done_ = std::move(done);
   check_later();
 }
@@ -33,13 +35,33 @@ void Promotion::check() {
   const Server* const listed = members.find(goal_.id);
   if (listed != nullptr && *listed == wanted(*listed)) {
     if (status.durable_index < status.latest_configuration.index) return check_later();
-    Fn<void()> done = std::exchange(done_, {});
-    return done();
+    return std::exchange(done_, {})({});
   }
   if (listed == nullptr && was_listed_) return stop();
   was_listed_ = listed != nullptr;
+  const bool has_moved = listed != nullptr && listed->address != goal_.address;
+  if (has_moved && !std::exchange(checked_old_address_, true))
+    return check_old_address(listed->address);
   if (!status.leader && members.empty()) return check_later();
   find_leader(leader_or_member(status));
+}
+
+/// A copy of a data directory would take the place of the member. The old address may also lead to
+/// this process, which then answers with its own list.
+void Promotion::check_old_address(const ServerAddress& old) {
+  auto answered = [weak = weak_from_this(), old](const Result<SharedBytes>& answer) {
+    const auto self = weak.lock();
+    if (self == nullptr || !self->done_) return;
+    const auto there = answer ? decode_membership(*answer) : fail(answer.error());
+    if (!there || there->id != self->goal_.id || there->cluster == self->goal_.list)
+      return self->check();
+    std::exchange(self->done_, {})(
+        refused(Errc::invalid_config,
+                "the member " + there->id.value + " also runs at " + old.value +
+                    ", so one of the two data directories is a copy; use only the one that ran "
+                    "last in the cluster. To clone a cluster, use proa backup and proa restore"));
+  };
+  calls_->call(old, {.kind = CallKind::membership, .limit = kOldAddressLimit}, std::move(answered));
 }
 
 Server Promotion::wanted(const Server& listed) const {

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <set>
+#include <string>
 
 #include "proa/base/logger.hpp"
 #include "proa/node/raft.hpp"
@@ -17,10 +18,12 @@ namespace proa::server {
 /// the leader's, and none is made while the leader does not list this server. Threads: the loop.
 class Promotion : public std::enable_shared_from_this<Promotion> {
  public:
+  using Done = Fn<void(Result<void>)>;
   struct Goal {
     ServerId id = {};
     ServerAddress address = {};
     bool wants_vote = false;  ///< false: the suffrage stays as the leader lists it
+    std::string list = {};    ///< Membership::cluster of this process
   };
 
   Promotion(std::shared_ptr<Runtime> runtime, Raft& raft, std::shared_ptr<LeaderCalls> calls,
@@ -32,14 +35,16 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
         logger_(std::move(logger)) {}
 
   /// `done` runs once, on the loop, when this server has persisted a configuration that lists it as
-  /// the goal says. Without a call if that configuration drops it meanwhile.
-  void start(Fn<void()> done);
+  /// the goal says. Without a call if that configuration drops it meanwhile. Errors:
+  /// invalid_config, another process has this server's id and runs at its listed address.
+  void start(Done done);
   void stop();  ///< `done` will not run
   bool running() const { return static_cast<bool>(done_); }
 
  private:
   void check_later();
   void check();
+  void check_old_address(const ServerAddress& old);
   Server wanted(const Server& listed) const;
   ServerAddress leader_or_member(const Status& status);
   void request_status(const ServerAddress& address, Fn<void(const ServerStatus&)> answered);
@@ -56,8 +61,9 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   std::set<Errc> reported_;  ///< each kind of failure is logged once
   bool reported_removal_ = false;
   bool was_listed_ = false;
+  bool checked_old_address_ = false;
   std::size_t asked_ = 0;  ///< members, while no leader is known
-  Fn<void()> done_ = {};
+  Done done_ = {};
   TimerId timer_ = {};
 };
 

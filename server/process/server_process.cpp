@@ -26,7 +26,7 @@ constexpr std::size_t kAcceptsPerTurnMax = 256;  ///< of clients
 /// More than all of these: a long log needs one file for each segment.
 constexpr rlim_t kFilesWanted = 65'536;
 constexpr Duration kCatchUpLimit = std::chrono::minutes{10};
-constexpr Duration kSizeCheckPause = std::chrono::seconds{2};
+constexpr Duration kDataCheckPause = std::chrono::seconds{2};
 
 /// How many clients fit into the limit on open files, which is raised towards kFilesWanted.
 std::size_t clients_max() {
@@ -73,7 +73,7 @@ ServerProcess::~ServerProcess() {
   if (runtime_ != nullptr) {
     on_loop(*runtime_, [this] {
       runtime_->cancel_timer(stop_timer_);
-      runtime_->cancel_timer(size_timer_);
+      runtime_->cancel_timer(data_timer_);
       if (bootstrap_ != nullptr) bootstrap_->stop();
       bootstrap_.reset();
       if (promotion_ != nullptr) promotion_->stop();
@@ -227,18 +227,19 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   PROA_TRY(const Config config, raft_config());
   const Storage& storage = data_->storage();
   disk_bytes_ = storage.logs->disk_bytes();
-  const auto on_failure = std::make_shared<Fn<void(Error)>>(std::move(failed));
-  store_ = std::make_shared<kv::Store>([weak = std::weak_ptr{runtime_}, on_failure](Error why) {
-    if (const auto runtime = weak.lock())
-      runtime->loop().post([on_failure, why = std::move(why)] { (*on_failure)(why); });
-  });
+  failed_ = std::make_shared<Fn<void(Error)>>(std::move(failed));
+  store_ = std::make_shared<kv::Store>(
+      [weak = std::weak_ptr{runtime_}, on_failure = failed_](Error why) {
+        if (const auto runtime = weak.lock())
+          runtime->loop().post([on_failure, why = std::move(why)] { (*on_failure)(why); });
+      });
   const std::shared_ptr<CallPort> calls = calls_->port();
   auto transport = std::make_shared<NetTransport>(
       runtime_, peers_->raft(),
       NetOptions{.local_id = config.local_id, .logger = logger_, .calls = calls});
   PROA_TRY(raft_, Raft::create(config, store_, storage.logs, storage.stable, storage.snapshots,
                                std::move(transport)));
-  raft_->stopped().then([on_failure](Result<Error> why) {
+  raft_->stopped().then([on_failure = failed_](Result<Error> why) {
     if (why) (*on_failure)(std::move(*why));
   });
   Result<void> started;
@@ -248,7 +249,7 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
     backups_->serve(*calls_);
     if (bootstrap_ == nullptr) started = calls_->start();
     bootstrap_.reset();
-    follow_data_size();
+    follow_data();
   });
   PROA_TRY(std::move(started));
   follow_configuration();
@@ -277,14 +278,21 @@ void ServerProcess::when_caught_up(Fn<void()> done) {
       });
 }
 
-void ServerProcess::follow_data_size() {
+/// A server whose directory is gone goes on: it may have the last copy of the data.
+void ServerProcess::follow_data() {
+  if (data_->is_lost() && !std::exchange(reported_lost_directory_, true)) {
+    logger_->log(LogLevel::error,
+                 "the data directory " + settings_.data +
+                     ", or its file lock, was deleted, moved or replaced. The next start may lack "
+                     "acknowledged writes; take a backup now, and replace this server unless only "
+                     "that file is gone");
+  }
   const ReloadableConfig before = raft_->reloadable_config();
   ReloadableConfig config = before;
   set_snapshot_thresholds(config, settings_, {.data = store_->bytes(), .disk = disk_bytes_});
   // It fails if Raft stops or is busy. The next check tries again.
   if (config != before) (void)raft_->reload(config);
-  size_timer_ =
-      runtime_->start_timer(runtime_->now() + kSizeCheckPause, [this] { follow_data_size(); });
+  data_timer_ = runtime_->start_timer(runtime_->now() + kDataCheckPause, [this] { follow_data(); });
 }
 
 void ServerProcess::follow_configuration() {
@@ -322,14 +330,17 @@ void ServerProcess::correct_membership(const Configuration& members) {
   if (promotion_ != nullptr && promotion_->running()) return;
   const bool is_new = data_->identity().bootstrap != BootstrapState::done;
   const bool joins = data_->identity().bootstrap == BootstrapState::joining;
-  const Promotion::Goal goal{
-      .id = data_->identity().id(), .address = peer_port_->local_address(), .wants_vote = joins};
+  const Promotion::Goal goal{.id = data_->identity().id(),
+                             .address = peer_port_->local_address(),
+                             .wants_vote = joins,
+                             .list = info().cluster};
   const Server* const listed = members.find(goal.id);
   if (listed == nullptr && was_member_) return;
   const bool has_moved = listed != nullptr && listed->address != goal.address;
   if (!is_new && !has_moved) return;
   promotion_ = std::make_shared<Promotion>(runtime_, *raft_, calls_to_members(), goal, logger_);
-  promotion_->start([this, is_new, joins, has_moved] {
+  promotion_->start([this, is_new, joins, has_moved](Result<void> done) {
+    if (!done) return (*failed_)(std::move(done).error());
     if (has_moved) logger_->log(LogLevel::info, "the cluster knows the new address");
     if (!is_new) return;
     if (auto stored = data_->persist_done(); !stored) {

@@ -38,8 +38,8 @@ class ServerProcess {
   /// Bootstraps or joins a cluster (ClusterBootstrap). `done` runs on the loop.
   Result<void> bootstrap(ClusterBootstrap::Done done);
   /// Starts Raft. From then on clients are served. `failed` runs on the loop if the node stops by
-  /// itself, usually after a disk error, and if the store meets a command of a newer version. Then
-  /// call stop().
+  /// itself, usually after a disk error, if the store meets a command of a newer version, and if
+  /// the data directory is a copy of a running member's. Then call stop().
   Result<void> run(Fn<void(Error)> failed);
   /// After run(): `done` runs on the loop once this server has applied what the cluster has
   /// committed, or cannot learn that, as without a leader. It waits at most ten minutes.
@@ -62,7 +62,7 @@ class ServerProcess {
   void stop_raft();
   void follow_configuration();
   void on_configuration();
-  void follow_data_size();
+  void follow_data();
   void correct_membership(const Configuration& members);
   Result<Config> raft_config() const;
   CallOptions call_options() const;
@@ -80,6 +80,7 @@ class ServerProcess {
   std::unique_ptr<CallServer> calls_ = {};
   std::shared_ptr<ClusterBootstrap> bootstrap_ = {};  ///< until Raft runs
   std::shared_ptr<Promotion> promotion_ = {};
+  std::shared_ptr<Fn<void(Error)>> failed_ = {};  ///< of run()
   std::shared_ptr<kv::Store> store_ = {};
   std::unique_ptr<Raft> raft_ = {};
   std::shared_ptr<BackupService> backups_ = {};
@@ -95,7 +96,8 @@ class ServerProcess {
   std::string membership_note_ = {};  ///< logged last
   Fn<void()> stopped_ = {};           ///< of stop(); used on the loop
   TimerId stop_timer_ = {};
-  TimerId size_timer_ = {};
+  TimerId data_timer_ = {};
+  bool reported_lost_directory_ = false;
 };
 
 }  // namespace proa::server

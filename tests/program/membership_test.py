@@ -98,6 +98,39 @@ class MovedWhileDown(MembershipTest):
         self.assertEqual(self.members(cluster)["n3"], ("Nonvoter", cluster.member("n3").peers))
 
 
+class CopiedDirectory(MembershipTest):
+    def test_a_copy_of_a_running_member_stops(self) -> None:
+        cluster = self.with_a_key()
+        self.assertEqual(cluster.stop("n3"), OK)
+        copy = shutil.copytree(cluster.member("n3").data, cluster.directory / "copy")
+        cluster.start("n3").wait_line("ready")
+        clients, peers = free_ports(2)
+        process = Process([PROGRAM, "serve", "--name", "n3", "--data", copy, "--cluster",
+                           f"n3=127.0.0.1:{peers}", "--listen", f"127.0.0.1:{clients}"])
+        self.addCleanup(process.kill)
+        self.assertEqual(process.wait_exit(), FAILED, process.output())
+        self.assertIn("one of the two data directories is a copy", process.output())
+        self.assertEqual(self.members(cluster)["n3"], ("Voter", cluster.member("n3").peers))
+
+    def test_a_server_that_answers_at_its_old_address_too_gets_the_new_one(self) -> None:
+        cluster = self.with_a_key()
+        self.assertEqual(cluster.stop("n3"), OK)
+        old, new = cluster.member("n3").peers, free_ports(1)[0]
+        self.addCleanup(NarrowLink(old, new, bytes_max=1 << 30).close)
+        self.move(cluster, "n3", new)
+        cluster.start("n3").wait_line("knows the new address")
+
+    def test_a_server_reports_that_its_directory_is_replaced(self) -> None:
+        cluster = self.with_a_key(size=1)
+        data = cluster.member("n1").data
+        (cluster.directory / "copy").mkdir()
+        (cluster.directory / "copy/lock").touch()
+        self.assertNotIn("take a backup now", cluster.running["n1"].output())
+        data.rename(cluster.directory / "aside")
+        (cluster.directory / "copy").rename(data)
+        cluster.running["n1"].wait_line("take a backup now")
+
+
 class NarrowLink:
     """Passes connections on to a port, but ends each one that carries more than `bytes_max`."""
 
