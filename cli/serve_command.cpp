@@ -117,6 +117,10 @@ class ServeCommand {
   void on_failure(const Error& why) {
     if (is_stopping_) return;
     end_at_the_latest_after(settings_.stop_limit);
+    if (why.code == Errc::invalid_config) {  // after this code systemd does not start it again
+      exit_ = report(why, Exit::usage);
+      return stop();
+    }
     exit_ = why.code == Errc::corrupt ? report_stop(why) : report(why, Exit::failed);
     hint("this server stops; start it again when the cause is repaired");
     stop();

@@ -55,11 +55,11 @@ void Promotion::check_old_address(const ServerAddress& old) {
     const auto there = answer ? decode_membership(*answer) : fail(answer.error());
     if (!there || there->id != self->goal_.id || there->cluster == self->goal_.list)
       return self->check();
-    std::exchange(self->done_, {})(
-        refused(Errc::invalid_config,
-                "the member " + there->id.value + " also runs at " + old.value +
-                    ", so one of the two data directories is a copy; use only the one that ran "
-                    "last in the cluster. To clone a cluster, use proa backup and proa restore"));
+    std::exchange(self->done_, {})(refused(
+        Errc::invalid_config,
+        "the member " + there->id.value + " also runs at " + old.value +
+            ", so one of the two data directories is a copy; do not add this server or start "
+            "it again, unless the other one is the copy. To clone a cluster, use a backup"));
   };
   calls_->call(old, {.kind = CallKind::membership, .limit = kOldAddressLimit}, std::move(answered));
 }

@@ -25,14 +25,6 @@ Result<void> check_owner(const Identity& identity, const Settings& settings) {
                      " its own directory, or start " + identity.name + " with this one");
 }
 
-/// 0: the file is missing. Nothing: another error.
-std::optional<std::uint64_t> inode_of_lock(const std::string& directory) {
-  struct stat facts = {};
-  if (::stat((directory + "/lock").c_str(), &facts) == 0) return facts.st_ino;
-  if (errno == ENOENT || errno == ENOTDIR) return 0;
-  return {};
-}
-
 }  // namespace
 
 Result<std::shared_ptr<DataDirectory>> DataDirectory::open(const Settings& settings,
@@ -44,15 +36,17 @@ Result<std::shared_ptr<DataDirectory>> DataDirectory::open(const Settings& setti
   if (found) PROA_TRY(check_owner(*found, settings));
   PROA_TRY(directory->storage_,
            open_storage(directory->files_, settings.data, disk_storage_options()));
-  directory->lock_inode_ = inode_of_lock(settings.data);
   PROA_TRY(directory->identify(settings, new_incarnation));
   PROA_TRY(directory->read_pending());
   return directory;
 }
 
-bool DataDirectory::is_lost() const {
-  const std::optional<std::uint64_t> now = inode_of_lock(path_);
-  return now && lock_inode_ && *now != *lock_inode_;
+bool DataDirectory::is_lost() {
+  struct stat facts = {};
+  if (::stat((path_ + "/stable").c_str(), &facts) != 0)
+    return stable_inode_ != 0 && (errno == ENOENT || errno == ENOTDIR);
+  if (stable_inode_ == 0) stable_inode_ = facts.st_ino;
+  return facts.st_ino != stable_inode_;
 }
 
 Result<void> DataDirectory::prepare_for_log_file(const Settings& settings) {

@@ -29,8 +29,9 @@ class DataDirectory final : public BootstrapStore {
   const Identity& identity() const { return identity_; }
   const Storage& storage() const { return storage_; }
   bool is_fresh() const { return is_fresh_; }  ///< it has no log, term, vote or snapshot
-  /// The path no longer leads to the directory that this server has locked.
-  bool is_lost() const;
+  /// The path leads to another file `stable` than at the first call, or to none. Call it while
+  /// Raft runs.
+  bool is_lost();
   /// The first entry of the log, if a bootstrap persisted it but did not finish.
   const std::optional<Configuration>& pending() const { return pending_; }
 
@@ -48,7 +49,7 @@ class DataDirectory final : public BootstrapStore {
   std::shared_ptr<FileSystem> files_;
   std::string path_;
   Storage storage_ = {};
-  std::optional<std::uint64_t> lock_inode_ = {};  ///< not reused while the file is open
+  std::uint64_t stable_inode_ = 0;  ///< not reused while the file is open
   Identity identity_ = {};
   bool is_fresh_ = true;
   std::optional<Configuration> pending_ = {};

@@ -278,18 +278,22 @@ void ServerProcess::when_caught_up(Fn<void()> done) {
       });
 }
 
-/// A server whose directory is gone goes on: it may have the last copy of the data.
+/// A server whose directory is gone goes on: it may have the last copy of the data. A compaction
+/// would stop it, or rename the files of another directory.
 void ServerProcess::follow_data() {
-  if (data_->is_lost() && !std::exchange(reported_lost_directory_, true)) {
+  const bool is_lost = data_->is_lost();
+  if (!std::exchange(was_data_lost_, is_lost) && is_lost) {
     logger_->log(LogLevel::error,
                  "the data directory " + settings_.data +
-                     ", or its file lock, was deleted, moved or replaced. The next start may lack "
-                     "acknowledged writes; take a backup now, and replace this server unless only "
-                     "that file is gone");
+                     " was deleted, moved or replaced, so the next start would lack acknowledged "
+                     "writes; take a backup now, then replace this server");
   }
   const ReloadableConfig before = raft_->reloadable_config();
   ReloadableConfig config = before;
   set_snapshot_thresholds(config, settings_, {.data = store_->bytes(), .disk = disk_bytes_});
+  config.trailing_logs = settings_.trailing;
+  if (is_lost)
+    config.trailing_logs = config.snapshot_threshold = config.snapshot_threshold_bytes = UINT64_MAX;
   // It fails if Raft stops or is busy. The next check tries again.
   if (config != before) (void)raft_->reload(config);
   data_timer_ = runtime_->start_timer(runtime_->now() + kDataCheckPause, [this] { follow_data(); });

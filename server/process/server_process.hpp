@@ -97,7 +97,7 @@ class ServerProcess {
   Fn<void()> stopped_ = {};           ///< of stop(); used on the loop
   TimerId stop_timer_ = {};
   TimerId data_timer_ = {};
-  bool reported_lost_directory_ = false;
+  bool was_data_lost_ = false;
 };
 
 }  // namespace proa::server

@@ -22,7 +22,7 @@ from typing import Any
 from servers import WAIT, Client, Cluster, Process, RedisError, free_ports
 
 PROGRAM = ""
-OK, FAILED = 0, 1
+OK, FAILED, USAGE = 0, 1, 2
 
 
 class MembershipTest(unittest.TestCase):
@@ -108,7 +108,7 @@ class CopiedDirectory(MembershipTest):
         process = Process([PROGRAM, "serve", "--name", "n3", "--data", copy, "--cluster",
                            f"n3=127.0.0.1:{peers}", "--listen", f"127.0.0.1:{clients}"])
         self.addCleanup(process.kill)
-        self.assertEqual(process.wait_exit(), FAILED, process.output())
+        self.assertEqual(process.wait_exit(), USAGE, process.output())
         self.assertIn("one of the two data directories is a copy", process.output())
         self.assertEqual(self.members(cluster)["n3"], ("Voter", cluster.member("n3").peers))
 
@@ -123,12 +123,23 @@ class CopiedDirectory(MembershipTest):
     def test_a_server_reports_that_its_directory_is_replaced(self) -> None:
         cluster = self.with_a_key(size=1)
         data = cluster.member("n1").data
-        (cluster.directory / "copy").mkdir()
-        (cluster.directory / "copy/lock").touch()
+        shutil.copytree(data, cluster.directory / "copy", ignore=shutil.ignore_patterns("log"))
         self.assertNotIn("take a backup now", cluster.running["n1"].output())
         data.rename(cluster.directory / "aside")
         (cluster.directory / "copy").rename(data)
         cluster.running["n1"].wait_line("take a backup now")
+
+    def test_a_backup_saves_the_data_of_a_deleted_directory(self) -> None:
+        cluster = self.cluster(size=1)
+        server = cluster.start("n1", "--trailing", "0", "--snapshot-bytes", "1gb")
+        server.wait_line("ready")
+        for _ in range(70):  # more than a segment
+            self.until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
+        shutil.rmtree(cluster.member("n1").data)
+        server.wait_line("take a backup now")
+        done = cluster.run("backup", str(cluster.directory / "saved"))
+        self.assertEqual(done.returncode, OK, done.stderr)
+        self.assertEqual(cluster.client("n1")("STRLEN", "k"), 1 << 20)
 
 
 class NarrowLink:
