@@ -50,9 +50,9 @@ TEST(ClusterView, ALaterTermHidesALeaderOnlyIfItLacksAMajority) {
   const auto follower = at("b", 2);
   const auto cut_off = at("c", 5, Role::candidate);
   const auto follower_later = at("b", 5);
-  const auto stranger = at("d", 2);
+  const auto nonmember = at("d", 2);
   EXPECT_EQ(term_of_cluster({&cut_off, &leader, &follower}), Term{2});
-  EXPECT_EQ(term_of_cluster({&leader, &leader, &stranger, &cut_off}), Term{5});
+  EXPECT_EQ(term_of_cluster({&leader, &leader, &nonmember, &cut_off}), Term{5});
   EXPECT_EQ(term_of_cluster({&follower, &leader, &follower_later}), Term{5});
   EXPECT_EQ(term_of_cluster({&follower, &cut_off}), Term{5});
 }

@@ -9,7 +9,8 @@ namespace proa::driver {
 namespace {
 
 /// False: the log needs a snapshot, and none is left. A store that has kept its old snapshots may
-/// list them only once the refused one is gone.
+/// list them only once the refused one is gone. So, unlike remove_refused, this removes it first:
+/// the caller of Raft::restore still has that state.
 Result<bool> take_back(SnapshotStore& snapshots, const std::string& id, bool needs_one) {
   PROA_TRY(snapshots.remove(id));
   if (!needs_one) return true;

@@ -30,7 +30,8 @@ class FileSnapshotStore final : public SnapshotStore {
 
   Result<void> open() override;
   Result<std::unique_ptr<SnapshotSink>> create(const SnapshotMeta& meta) override;
-  /// At most `retain`, without those whose meta.json is damaged.
+  /// At most `retain`, without those whose meta.json is damaged. One whose directory has another
+  /// name than its id is listed only if there is no other, and cannot be opened.
   Result<std::vector<SnapshotMeta>> list() const override;
   /// Reads the whole state once to check it. Errors: snapshot_not_found, corrupt.
   Result<OpenSnapshot> open(const std::string& id) const override;
