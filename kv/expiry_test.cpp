@@ -43,6 +43,27 @@ class ExpiringKeys : public Test {
   std::uint64_t index = 0;
 };
 
+TEST_F(ExpiringKeys, KeepTheTimeThatTheyHaveLeftIfARestoreMovesTheTimeBack) {
+  set(100, "stays", {});
+  for (std::size_t key = 0; key < 4 * kDueKeysPerEntryMax; ++key)
+    set(100, "over" + std::to_string(key), after_seconds(key % 2 == 0 ? 10 : 4890));
+  set(5000, "k", after_seconds(10));
+  ASSERT_GT(store.key_count(), 2 * kDueKeysPerEntryMax) << "keys of both kinds are still stored";
+  const std::string state = snapshot_of(store);
+  for (const std::int64_t now : {9000, 0, 200}) {
+    StringSource source{state};
+    const std::int64_t back = store.restore_at(source, unix_time(second(now))).value();
+    EXPECT_EQ(store.log_time().milliseconds + back, 5'000'000);
+    EXPECT_EQ(store.log_time().milliseconds / 1000, std::min<std::int64_t>(now, 5000));
+    EXPECT_EQ(number(QueryKind::seconds_left), 10);
+    EXPECT_EQ(number(QueryKind::seconds_left, "stays"), -1);
+    for (std::size_t key = 0; key < 4 * kDueKeysPerEntryMax; ++key)
+      EXPECT_EQ(number(QueryKind::exists, "over" + std::to_string(key)), 0);
+  }
+  pass(210);
+  EXPECT_EQ(number(QueryKind::exists), 0);
+}
+
 TEST_F(ExpiringKeys, ExpireWhenTheTimeOfTheLogReachesTheirDeadline) {
   set(100, "k", after_seconds(10));
   pass(109);

@@ -1,5 +1,6 @@
 #include "kv/detail/snapshot_format.hpp"
 
+#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
@@ -24,6 +25,7 @@ constexpr std::size_t kBlockBytes = std::size_t{256} << 10;
 constexpr std::size_t kBlockBytesMax = kBlockBytes + kKeyBytesMax + kValueBytesMax + 64;
 constexpr std::uint8_t kString = 0;
 constexpr std::uint8_t kDeletedKey = 255;
+constexpr UnixTime kFirstDeadline{1};  ///< 0 means that there is none
 
 Result<void> write_block(ByteWriter& records, std::uint32_t& chain, SnapshotSink& sink) {
   chain = crc32c(records.view(), chain);
@@ -103,14 +105,16 @@ Result<void> read_record(ByteReader& from, StoredState& into) {
     into.table.add_deleted({.hash = hash, .modified = LogIndex{modified}});
     return {};
   }
-  std::uint64_t deadline = 0;
+  UnixTime deadline = {};
   if (into.log_time) {
-    PROA_TRY(deadline, from.number(INT64_MAX));
+    PROA_TRY(const std::uint64_t stored, from.number(INT64_MAX));
+    const std::int64_t moved = static_cast<std::int64_t>(stored) - into.milliseconds_back;
+    if (stored != 0) deadline = std::max(UnixTime{moved}, kFirstDeadline);
   }
   PROA_TRY(const ByteView key, from.string(kKeyBytesMax));
   PROA_TRY(const ByteView value, from.string(kValueBytesMax));
   into.table.load(key, {.value = SharedBytes::copy_of(value), .modified = LogIndex{modified}},
-                  UnixTime{static_cast<std::int64_t>(deadline)});
+                  deadline);
   return {};
 }
 
@@ -178,10 +182,14 @@ Result<void> write_snapshot(const TableImage& image, std::optional<UnixTime> log
   return write_block(bytes, chain, sink);
 }
 
-Result<StoredState> read_snapshot(ByteSource& source) {
+Result<StoredState> read_snapshot(ByteSource& source, UnixTime time_max) {
   PROA_TRY(const Header header, read_header(source));
-  StoredState state{.log_time = header.log_time};
-  if (header.log_time) state.table.remember_deletions(header.forgotten);
+  StoredState state;
+  if (header.log_time) {
+    state.log_time = std::min(*header.log_time, std::max(time_max, kFirstDeadline));
+    state.milliseconds_back = header.log_time->milliseconds - state.log_time->milliseconds;
+    state.table.remember_deletions(header.forgotten);
+  }
   for (std::uint32_t chain = header.checksum;;) {
     PROA_TRY(const std::vector<std::byte> records, read_block(source, chain));
     if (records.empty()) break;

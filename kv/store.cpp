@@ -49,7 +49,7 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
       Reply reply = apply_one(state, batch[position]);
       if (responses.wanted(position)) responses.set(position, std::move(reply));
     }
-    update_figures(state.table);
+    update_figures(state);
     return state.failure;
   });
   if (failure && stopped_) std::exchange(stopped_, {})(*std::move(failure));
@@ -87,14 +87,19 @@ Result<std::unique_ptr<Fsm::Snapshot>> Store::snapshot() {
 }
 
 Result<void> Store::restore(ByteSource& source) {
-  PROA_TRY(StoredState stored, read_snapshot(source));
+  PROA_TRY(restore_at(source, kClockMax));
+  return {};
+}
+
+Result<std::int64_t> Store::restore_at(ByteSource& source, UnixTime time_max) {
+  PROA_TRY(StoredState stored, read_snapshot(source, time_max));
   State old = {.table = std::move(stored.table), .time = stored.log_time};
   state_.with([&](State& state) {
     std::swap(state, old);
     state.table.add_expired(old.table.expired());
-    update_figures(state.table);
+    update_figures(state);
   });
-  return {};  // frees the old table outside the lock
+  return stored.milliseconds_back;  // frees the old table outside the lock
 }
 
 Reply Store::answer(const Query& query) const {
@@ -118,13 +123,15 @@ std::optional<Reply> Store::Reader::answer(const Query& query, WallTime now, std
   return reply_of(std::move(reply));
 }
 
-void Store::update_figures(const Table& table) {
+void Store::update_figures(const State& state) {
+  const Table& table = state.table;
   figures_.with([&](Figures& figures) {
     figures = {.keys = table.size(),
                .expiring_keys = table.expiring(),
                .expired_keys = table.expired(),
                .bytes = table.bytes(),
-               .next_deadline = table.next_deadline()};
+               .next_deadline = table.next_deadline(),
+               .log_time = state.log_time()};
   });
 }
 
@@ -141,6 +148,8 @@ std::optional<WallTime> Store::next_deadline() const {
   if (next == UnixTime{}) return std::nullopt;
   return wall_time(next);
 }
+
+UnixTime Store::log_time() const { return figures_.copy().log_time; }
 
 std::optional<Error> Store::failure() const {
   return state_.with([](const State& state) { return state.failure; });

@@ -57,6 +57,10 @@ class Store final : public Fsm {
   /// Copies no keys, see Table.
   Result<std::unique_ptr<Snapshot>> snapshot() override;
   Result<void> restore(ByteSource& source) override;
+  /// The same, but the time of the log moves back to `time_max` if it is later. Each key keeps the
+  /// time that it has left. Returns the milliseconds by which it has moved. Not for a replica: it
+  /// would differ from the others.
+  Result<std::int64_t> restore_at(ByteSource& source, UnixTime time_max);
 
   /// Reads the applied state. The caller must make sure that it is new enough.
   Reply answer(const Query& query) const;
@@ -88,6 +92,8 @@ class Store final : public Fsm {
   /// freed. When it is due by its clock, the leader appends an ExpireCommand; more may be needed,
   /// since each entry removes a limited number of keys.
   std::optional<WallTime> next_deadline() const;
+  /// UnixTime{} before the first command of encoding version 2.
+  UnixTime log_time() const;
 
   std::optional<Error> failure() const;
 
@@ -106,9 +112,10 @@ class Store final : public Fsm {
     std::uint64_t expired_keys = 0;
     std::uint64_t bytes = 0;
     UnixTime next_deadline = {};
+    UnixTime log_time = {};
   };
   static Reply apply_one(State& state, const Committed& entry);
-  void update_figures(const Table& table);
+  void update_figures(const State& state);
 
   Guarded<State> state_;
   Guarded<Figures> figures_;

@@ -37,11 +37,13 @@ namespace proa::kv {
 struct StoredState {
   Table table = {};
   std::optional<UnixTime> log_time = {};  ///< absent: version 1
+  std::int64_t milliseconds_back = 0;     ///< by which read_snapshot has moved the times
 };
 
 Result<void> write_snapshot(const TableImage& image, std::optional<UnixTime> log_time,
                             SnapshotSink& sink);
+/// If the time of the log is after `time_max`, it and all deadlines move back by the difference.
 /// Errors: unsupported_protocol, a newer version wrote it; corrupt; those of the source.
-Result<StoredState> read_snapshot(ByteSource& source);
+Result<StoredState> read_snapshot(ByteSource& source, UnixTime time_max = kClockMax);
 
 }  // namespace proa::kv
