@@ -35,7 +35,8 @@ void Expirer::check_later() {
 
 bool Expirer::is_due() const {
   const std::optional<WallTime> deadline = store_->next_deadline();
-  return deadline && kv::unix_time(*deadline) <= kv::unix_time(runtime_->wall_clock());
+  const kv::UnixTime now = std::max(kv::unix_time(runtime_->wall_clock()), store_->log_time());
+  return deadline && kv::unix_time(*deadline) <= now;
 }
 
 void Expirer::append() {

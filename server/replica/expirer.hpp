@@ -10,8 +10,8 @@
 namespace proa::server {
 
 /// Removes expired keys that no client reads. On the leader, it appends an ExpireCommand when the
-/// first deadline of the store has passed by the clock, and further ones while more keys
-/// have expired: each entry removes a limited number. Threads: the loop.
+/// first deadline of the store has passed by the clock or in the log, and further ones while more
+/// keys have expired: each entry removes a limited number. Threads: the loop.
 class Expirer : public std::enable_shared_from_this<Expirer> {
  public:
   /// `raft` must outlive this.

@@ -88,6 +88,20 @@ TEST(ExpiringKeys, AreRemovedFromEveryServerWithoutARead) {
   EXPECT_EQ(servers.cluster.raft(0)->status().last_log.index, last) << "nothing is due";
 }
 
+TEST(ExpiringKeys, AreRemovedAlsoIfOnlyTheTimeOfTheLogHasPassedTheirDeadline) {
+  Servers servers{4, {0s, 0s, 0s}};
+  const std::size_t leader = servers.cluster.leader().value();
+  for (std::size_t key = 0; key < 300; ++key)
+    ASSERT_EQ(servers.ask(leader, {"SET", "k" + std::to_string(key), "v", "EX", "600"}), kOk);
+  servers.cluster.step_wall_clock(leader, 1h);
+  ASSERT_EQ(servers.ask(leader, {"SET", "stays", "v"}), kOk);
+  servers.cluster.step_wall_clock(leader, -1h);
+  const auto& store = static_cast<const kv::Store&>(*servers.cluster.fsm(leader));
+  ASSERT_GT(store.key_count(), 1U);
+  ASSERT_TRUE(servers.cluster.run_for(1s));
+  EXPECT_EQ(store.key_count(), 1U);
+}
+
 TEST(ExpiringKeys, AreRemovedAsFastAsLargeTransactionsAddThem) {
   Servers servers{5, {0s, 0s, 0s}};
   const std::size_t leader = servers.cluster.leader().value();
