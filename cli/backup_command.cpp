@@ -120,13 +120,12 @@ struct LastPiece {
 };
 
 /// Sends all pieces but the last one. This changes no data.
-Result<LastPiece> upload(AdminClient& client, BackupReader& file) {
+Result<LastPiece> upload(AdminClient& client, BackupReader& file, CallKind kind) {
   PROA_TRY(const Server leader, client.wait_for_leader());
   const BackupMeta& meta = file.meta();
   const SharedBytes what =
       CallWriter{}.u64(meta.last.term.value).u64(meta.last.index.value).u64(meta.bytes).take();
-  PROA_TRY(const SharedBytes begun,
-           client.call(leader.address, CallKind::restore, what, kPieceLimit));
+  PROA_TRY(const SharedBytes begun, client.call(leader.address, kind, what, kPieceLimit));
   const std::uint64_t id = CallReader{begun}.u64();
   Progress progress{"restore", meta.bytes};
   for (std::uint64_t sent = 0;;) {
@@ -159,7 +158,14 @@ Exit run_backup(const SnapshotOptions& flags, const std::string& path) {
   });
 }
 
-Exit run_restore(const SnapshotOptions& flags, const std::string& path, bool yes) {
+std::string text_of_reset(const SharedBytes& answer) {
+  const std::uint64_t milliseconds = CallReader{answer}.u64();
+  if (milliseconds == 0) return "; the time of the log was not ahead of the leader's clock";
+  return "; the time of the log moved back by " + grouped((milliseconds + 500) / 1000) + " s";
+}
+
+Exit run_restore(const SnapshotOptions& flags, const std::string& path, bool yes,
+                 bool resets_time) {
   const ClusterOptions& options = *flags.cluster;
   auto file = BackupReader::open(path);
   if (!file) return report(file.error());
@@ -169,13 +175,21 @@ Exit run_restore(const SnapshotOptions& flags, const std::string& path, bool yes
       names += (names.empty() ? "" : ", ") + member.server.id.value;
     if (!yes || !options.json) {
       line("backup   " + path + ": " + text_of(file->meta()) + "\ncluster  " + names +
-           "\n\nThis replaces all data of the cluster with the backup.");
+           "\n\nThis replaces all data of the cluster with the backup." +
+           (resets_time ? "\nAll deadlines move back with the time of the log, to the leader's "
+                          "clock. That clock must be right."
+                        : ""));
     }
     if (!yes && !asks_for_yes()) {
       return report(Exit::refused, "not confirmed; nothing was changed",
                     "scripts confirm with --yes");
     }
-    const auto last = upload(client, *file);
+    const auto last =
+        upload(client, *file, resets_time ? CallKind::restore_and_reset_time : CallKind::restore);
+    if (!last && resets_time && last.error().code == Errc::unsupported_protocol) {
+      return report(Exit::failed, "the leader does not know --reset-time; nothing was changed",
+                    "update the servers");
+    }
     if (!last) return report(last.error());
     const auto done =
         wait_for_snapshot(client, last->leader, CallKind::restore_piece, last->body, flags.timeout);
@@ -186,7 +200,8 @@ Exit run_restore(const SnapshotOptions& flags, const std::string& path, bool yes
                               "log before you run proa restore again, with a longer --timeout"
                             : "keep clients away, start every server, then run proa restore again");
     }
-    line(options.json ? json_of("restored", path, file->meta()) : "restored");
+    line(options.json ? json_of("restored", path, file->meta())
+                      : "restored" + (resets_time ? text_of_reset(*done) : ""));
     return Exit::ok;
   });
 }
@@ -228,10 +243,14 @@ void add_backup(CLI::App& app, Run& run) {
   const auto into = add_snapshot_options(*restore);
   const auto from = std::make_shared<std::string>();
   const auto yes = std::make_shared<bool>(false);
+  const auto resets_time = std::make_shared<bool>(false);
   restore->add_option("FILE", *from, "written by proa backup")->required();
   restore->add_flag("--yes", *yes, "do not ask");
-  restore->callback(
-      [&run, into, from, yes] { run = [=] { return run_restore(*into, *from, *yes); }; });
+  restore->add_flag("--reset-time", *resets_time,
+                    "after a clock was ahead: move the time of the log and all deadlines back");
+  restore->callback([&run, into, from, yes, resets_time] {
+    run = [=] { return run_restore(*into, *from, *yes, *resets_time); };
+  });
 
   CLI::App* const snapshot = app.add_subcommand(
       "snapshot", "Have the leader, or NAME, take a snapshot and shorten its log.");

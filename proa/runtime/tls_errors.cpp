@@ -103,7 +103,8 @@ std::string refusal_of(X509_STORE_CTX& verifying, const TlsExpectation& expected
   const std::string what = name_of(certificate);
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
-      return what + "expired on " + text_of(::X509_get0_notAfter(certificate)) + "; renew it";
+      return what + "expired on " + text_of(::X509_get0_notAfter(certificate)) +
+             "; renew it, or correct the clock of this machine";
     case X509_V_ERR_CERT_NOT_YET_VALID:
       return what + "is not valid before " + text_of(::X509_get0_notBefore(certificate)) +
              "; compare the clocks of both machines";

@@ -43,12 +43,25 @@ class PiecesSource final : public ByteSource {
   std::size_t offset_ = 0;
 };
 
-/// Restores the state into a store of its own. Blocking.
-Result<void> check_state(std::vector<SharedBytes> pieces) {
-  PiecesSource source{std::move(pieces)};
-  const Result<void> read = kv::Store{}.restore(source);
-  if (read) return {};
-  const Error& why = read.error();
+class PiecesSink final : public SnapshotSink {
+ public:
+  Result<void> write(ByteView more) override {
+    pieces.push_back(SharedBytes::copy_of(more));
+    bytes += more.size();
+    return {};
+  }
+  Result<void> close() override { return {}; }
+  Result<void> cancel() override { return {}; }
+  const std::string& id() const override { return id_; }
+
+  std::vector<SharedBytes> pieces = {};
+  std::uint64_t bytes = 0;
+
+ private:
+  std::string id_ = {};
+};
+
+Failure unreadable(const Error& why) {
   const bool is_newer = why.code == Errc::unsupported_protocol;
   return refused(is_newer ? Errc::unsupported_by_leader : Errc::corrupt,
                  "the leader cannot read the backup, and no data has changed: " +
@@ -84,8 +97,12 @@ void BackupService::serve(CallServer& server) {
     self.read_backup(body, std::move(respond));
   });
   on(CallKind::restore, [](BackupService& self, const SharedBytes& body, CallRespond respond) {
-    respond(self.begin_upload(body));
+    respond(self.begin_upload(body, false));
   });
+  on(CallKind::restore_and_reset_time,
+     [](BackupService& self, const SharedBytes& body, CallRespond respond) {
+       respond(self.begin_upload(body, true));
+     });
   on(CallKind::restore_piece,
      [](BackupService& self, const SharedBytes& body, CallRespond respond) {
        self.add_to_upload(body, std::move(respond));
@@ -196,14 +213,14 @@ void BackupService::drop_backup() {
 
 // ---- Restore ----
 
-Result<SharedBytes> BackupService::begin_upload(const SharedBytes& body) {
+Result<SharedBytes> BackupService::begin_upload(const SharedBytes& body, bool resets_time) {
   CallReader reader{body};
   SnapshotMeta meta;
   meta.last.term = {reader.u64()};
   meta.last.index = {reader.u64()};
   meta.size = reader.u64();
   PROA_TRY(reader.finish("a call to restore a backup"));
-  upload_ = {.id = ++last_id_, .meta = std::move(meta)};
+  upload_ = {.id = ++last_id_, .meta = std::move(meta), .resets_time = resets_time};
   drop_upload_later();
   return CallWriter{}.u64(upload_.id).take();
 }
@@ -230,11 +247,27 @@ void BackupService::add_to_upload(const SharedBytes& body, CallRespond respond) 
   check_and_restore(std::exchange(upload_, {}), std::move(respond));
 }
 
+/// Checks the state by a restore into a store of its own. Blocking.
+Result<void> BackupService::Upload::prepare(WallTime now) {
+  kv::Store store;
+  PiecesSource source{resets_time ? std::move(pieces) : pieces};
+  const Result<std::int64_t> read = store.restore_at(source, kv::unix_time(now));
+  if (!read) return unreadable(read.error());
+  if (!resets_time) return {};
+  milliseconds_back = static_cast<std::uint64_t>(*read);
+  PROA_TRY(const std::unique_ptr<Fsm::Snapshot> moved, store.snapshot());
+  PiecesSink sink;
+  PROA_TRY(moved->write_to(sink));
+  pieces = std::move(sink.pieces);
+  meta.size = sink.bytes;
+  return {};
+}
+
 // A refusal within Raft::restore would copy all data, and a crash meanwhile would cost this server.
 void BackupService::check_and_restore(Upload whole, CallRespond respond) {
-  lane_->post([weak = weak_from_this(), runtime = runtime_, whole = std::move(whole),
-               respond = std::move(respond)]() mutable {
-    Result<void> checked = check_state(whole.pieces);
+  lane_->post([weak = weak_from_this(), runtime = runtime_, now = runtime_->wall_clock(),
+               whole = std::move(whole), respond = std::move(respond)]() mutable {
+    Result<void> checked = whole.prepare(now);
     runtime->loop().post([weak, checked = std::move(checked), whole = std::move(whole),
                           respond = std::move(respond)]() mutable {
       if (!checked) return respond(fail(std::move(checked).error()));
@@ -247,9 +280,10 @@ void BackupService::check_and_restore(Upload whole, CallRespond respond) {
 
 void BackupService::restore(Upload whole, CallRespond respond) {
   raft_.restore(std::move(whole.meta), std::make_unique<PiecesSource>(std::move(whole.pieces)))
-      .then([respond = std::move(respond)](Result<void> done) mutable {
+      .then([back = whole.milliseconds_back,
+             respond = std::move(respond)](Result<void> done) mutable {
         if (!done) return respond(fail(std::move(done).error()));
-        respond(SharedBytes{});
+        respond(CallWriter{}.u64(back).take());
       });
 }
 

@@ -33,6 +33,10 @@ class BackupService : public std::enable_shared_from_this<BackupService> {
     SnapshotMeta meta = {};
     std::uint64_t received = 0;
     std::vector<SharedBytes> pieces = {};
+    bool resets_time = false;
+    std::uint64_t milliseconds_back = 0;  ///< by which the time of the log was reset
+
+    Result<void> prepare(WallTime now);
   };
 
   void take_snapshot(CallRespond respond);
@@ -42,7 +46,7 @@ class BackupService : public std::enable_shared_from_this<BackupService> {
   void answer_on_lane(Fn<Result<SharedBytes>(Backup&)> work, CallRespond respond);
   void drop_backup_later();
   void drop_backup();
-  Result<SharedBytes> begin_upload(const SharedBytes& body);
+  Result<SharedBytes> begin_upload(const SharedBytes& body, bool resets_time);
   void add_to_upload(const SharedBytes& body, CallRespond respond);
   void check_and_restore(Upload whole, CallRespond respond);
   void restore(Upload whole, CallRespond respond);

@@ -21,8 +21,11 @@ enum class CallKind : std::uint8_t {
   backup = 10,         ///< () -> (number of the backup, term, index, bytes)
   backup_piece = 11,   ///< (number) -> (CRC-32C, bytes): the next piece
   restore = 12,        ///< (term, index, bytes) -> number of the restore
-  /// (number, CRC-32C, bytes) -> (): the next piece. The last one is answered after the restore.
+  /// (number, CRC-32C, bytes) -> (): the next piece. The last one is answered after the restore,
+  /// with the milliseconds by which the time of the log has moved back.
   restore_piece = 13,
+  /// As restore; the leader moves the time of the log in the backup back to its own clock.
+  restore_and_reset_time = 14,
 };
 
 }  // namespace proa::server

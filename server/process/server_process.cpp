@@ -27,6 +27,7 @@ constexpr std::size_t kAcceptsPerTurnMax = 256;  ///< of clients
 constexpr rlim_t kFilesWanted = 65'536;
 constexpr Duration kCatchUpLimit = std::chrono::minutes{10};
 constexpr Duration kDataCheckPause = std::chrono::seconds{2};
+constexpr std::chrono::seconds kClockBehindMax{10};
 
 /// How many clients fit into the limit on open files, which is raised towards kFilesWanted.
 std::size_t clients_max() {
@@ -296,7 +297,27 @@ void ServerProcess::follow_data() {
     config.trailing_logs = config.snapshot_threshold = config.snapshot_threshold_bytes = UINT64_MAX;
   // It fails if Raft stops or is busy. The next check tries again.
   if (config != before) (void)raft_->reload(config);
+  compare_clock();
   data_timer_ = runtime_->start_timer(runtime_->now() + kDataCheckPause, [this] { follow_data(); });
+}
+
+/// The time of the log never goes back, so a leader's wrong clock has effects after its correction.
+void ServerProcess::compare_clock() {
+  const std::chrono::milliseconds behind{store_->log_time().milliseconds -
+                                         kv::unix_time(runtime_->wall_clock()).milliseconds};
+  if (is_clock_behind_ ? behind > kClockBehindMax / 2 : behind <= kClockBehindMax) return;
+  is_clock_behind_ = !is_clock_behind_;
+  if (!is_clock_behind_) {
+    return logger_->log(LogLevel::info,
+                        "the time of the log agrees with this server's clock again");
+  }
+  logger_->log(LogLevel::warn,
+               "the time of the log is " +
+                   proa::to_string(std::chrono::round<std::chrono::seconds>(behind)) +
+                   " ahead of this server's clock; compare the clocks of all servers. If they are "
+                   "right, a leader's clock was ahead: keys do not expire for that long, and a key "
+                   "with a fixed deadline within that time is deleted at once. Wait, or take a "
+                   "backup and run proa restore --reset-time");
 }
 
 void ServerProcess::follow_configuration() {

@@ -63,6 +63,7 @@ class ServerProcess {
   void follow_configuration();
   void on_configuration();
   void follow_data();
+  void compare_clock();
   void correct_membership(const Configuration& members);
   Result<Config> raft_config() const;
   CallOptions call_options() const;
@@ -98,6 +99,7 @@ class ServerProcess {
   TimerId stop_timer_ = {};
   TimerId data_timer_ = {};
   bool was_data_lost_ = false;
+  bool is_clock_behind_ = false;  ///< the time of the log
 };
 
 }  // namespace proa::server

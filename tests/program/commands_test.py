@@ -13,6 +13,7 @@ import shutil
 import signal
 import socket
 import socketserver
+import struct
 import subprocess
 import sys
 import tempfile
@@ -50,6 +51,11 @@ def crc32c(data: bytes) -> int:
     return crc ^ 0xFFFFFFFF
 
 
+def write_backup(file: pathlib.Path, state: bytes) -> None:
+    content = b"proa backup, format 1\nterm 1\nindex 9\nbytes %d\n%s" % (len(state), state)
+    file.write_bytes(content + b"\ncrc32c %08x\n" % crc32c(content))
+
+
 class UnreadableBackup(CommandTest):
     def test_is_refused_and_the_server_keeps_its_data(self) -> None:
         cluster = self.cluster(size=1)
@@ -61,8 +67,7 @@ class UnreadableBackup(CommandTest):
                               (b"proa kv\n\x01" + bytes(19), "does not match its checksum"),
                               (b"the state of another program", "not a snapshot"),
                               (b"", "too early")):
-            content = b"proa backup, format 1\nterm 1\nindex 9\nbytes %d\n%s" % (len(state), state)
-            file.write_bytes(content + b"\ncrc32c %08x\n" % crc32c(content))
+            write_backup(file, state)
             refused = cluster.run("restore", str(file), "--yes")
             self.assertEqual(refused.returncode, FAILED, refused.stderr)
             self.assertIn("no data has changed", refused.stderr)
@@ -72,6 +77,32 @@ class UnreadableBackup(CommandTest):
         cluster.start_all()
         cluster.wait_leader()
         self.assertEqual(cluster.client("n1")("GET", "k"), "v")
+
+
+class ClockThatWasAhead(CommandTest):
+    def test_is_reported_and_a_restore_resets_the_time(self) -> None:
+        cluster = self.cluster()
+        cluster.start_all()
+        leader = cluster.wait_leader()
+        client = cluster.client(leader)
+        now = int(client("TIME")[0])
+        header = b"proa kv\n" + struct.pack("<IQQQ", 2, 0, (now + 365 * 86400) * 1000, 0)
+        write_backup(self.directory / "ahead", header + struct.pack("<II", 0, crc32c(header)))
+        self.assertEqual(cluster.run("restore", str(self.directory / "ahead"), "--yes").returncode, OK)
+        for server in cluster.running.values():
+            self.assertRegex(server.wait_line("ahead of this server's clock"), "log is 87(59|60)h")
+        self.assertEqual(client("SET", "lock", "v", "EX", 3600), "OK")
+
+        file = str(self.directory / "backup")
+        self.assertEqual(cluster.run("backup", file).returncode, OK)
+        reset = cluster.run("restore", file, "--yes", "--reset-time")
+        self.assertEqual(reset.returncode, OK, reset.stderr)
+        self.assertIn("moved back by 31 53", reset.stdout)
+        self.assertEqual(client("SET", "fixed", "v", "EXAT", now + 3600), "OK")
+        for name, server in cluster.running.items():
+            server.wait_line("agrees with this server's clock again")
+            self.assertEqual(cluster.client(name)("GET", "fixed"), "v")
+            self.assertAlmostEqual(cluster.client(name)("EXPIRETIME", "lock"), now + 3600, delta=600)
 
 
 class Json(CommandTest):
