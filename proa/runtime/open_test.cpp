@@ -1,11 +1,13 @@
 #include "proa/runtime/open.hpp"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <thread>
 #include <vector>
 
@@ -151,6 +153,24 @@ TEST(Open, BootstrapsOnceAndKeepsItsStateAfterARestart) {
     EXPECT_EQ(*total, expected);
     EXPECT_TRUE((*raft)->shutdown().get());
   }
+}
+
+std::set<int> files_that_a_child_inherits() {
+  std::set<int> files;
+  for (const auto& entry : std::filesystem::directory_iterator{"/proc/self/fd"}) {
+    const int file = std::stoi(entry.path().filename());
+    if (::fcntl(file, F_GETFD) == 0) files.insert(file);
+  }
+  return files;
+}
+
+TEST(Open, PassesNoPortAndNoFileToAChildOfTheProgram) {
+  const detail::TemporaryDirectory directory;
+  const std::set<int> before = files_that_a_child_inherits();
+  const auto raft = open(single_server(directory / "data"), std::make_shared<Counter>());
+  ASSERT_TRUE(raft) << to_string(raft.error());
+  ASSERT_TRUE((*raft)->wait_leader().get());
+  EXPECT_EQ(files_that_a_child_inherits(), before);
 }
 
 TEST(Open, ListensAtOneAddressAndTellsAnother) {

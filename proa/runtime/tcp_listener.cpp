@@ -1,5 +1,8 @@
 #include "proa/runtime/detail/tcp_listener.hpp"
 
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/v6_only.hpp>
@@ -36,6 +39,16 @@ Failure bind_failure(const HostPort& address, const ErrorCode& why) {
     detail += "; raise the limit of open files (ulimit -n)";
   }
   return refused(Errc::io_error, std::move(detail));
+}
+
+/// With acceptor.open, a child of the embedding program would keep the port after this process.
+ErrorCode open_socket(tcp::acceptor& acceptor, const tcp& protocol) {
+  const int socket = ::socket(protocol.family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (socket < 0) return {errno, boost::system::system_category()};
+  ErrorCode error;
+  (void)acceptor.assign(protocol, socket, error);
+  if (error) ::close(socket);
+  return error;
 }
 
 }  // namespace
@@ -83,13 +96,12 @@ Result<std::vector<tcp::endpoint>> TcpListener::resolve(const HostPort& address)
 }
 
 ErrorCode TcpListener::open(tcp::endpoint at, bool both_families) try {
-  ErrorCode error;
   asio::io_context io;
   tcp::acceptor acceptor{io};
-  (void)acceptor.open(at.protocol(), error);
+  ErrorCode error = open_socket(acceptor, at.protocol());
   if (error && both_families) {  // this machine has no IPv6
     at = tcp::endpoint{tcp::v4(), at.port()};
-    (void)acceptor.open(at.protocol(), error);
+    error = open_socket(acceptor, at.protocol());
   }
   if (!error && at.address().is_v6())
     (void)acceptor.set_option(asio::ip::v6_only(!both_families), error);
