@@ -167,7 +167,8 @@ Result<void> check_log(const StableStore& store, const LogSummary& log) {
       Errc::corrupt,
       std::string{
           "the log of this server is missing: its stable store says that it had one, and the "
-          "log store was never written to. Entries that it acknowledged may be lost"} +
+          "log store was never written to. If the log has a disk of its own, mount it. Otherwise "
+          "entries that it acknowledged may be lost"} +
           kDamageAdvice);
 }
 

@@ -47,6 +47,14 @@ TEST_F(ForeignSnapshotFiles, TheTargetOfALinkStays) {
   EXPECT_TRUE(fs::exists(archive / "meta.json"));
 }
 
+// Root may read everything, so here a directory stands for a file that cannot be read.
+TEST_F(ForeignSnapshotFiles, LostAndFoundOfAMountIsNotRead) {
+  take();
+  fs::create_directories(directory / "data/snapshots/lost+found/meta.json");
+  ASSERT_TRUE(store.open());
+  EXPECT_EQ(store.list().value().size(), 1U);
+}
+
 TEST_F(ForeignSnapshotFiles, OtherFilesStayAndPreventNoStart) {
   const std::string first = take();
   fs::create_directory(first + "/notes");

@@ -157,6 +157,7 @@ class FileSnapshotStore::Folder {
     std::vector<SnapshotMeta> metas;
     for (const DirectoryEntry& entry : entries) {
       if (!entry.is_directory || is_unfinished(entry.name)) continue;
+      if (entry.name == "lost+found") continue;  // of a mount; only root may look into it
       PROA_TRY(const bool there, files_->exists(store::join(path(entry.name), kMetaName)));
       if (!there) continue;
       auto meta = read_meta(entry.name);
