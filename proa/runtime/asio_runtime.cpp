@@ -8,6 +8,7 @@
 #include "proa/base/assert.hpp"
 #include "proa/runtime/detail/clock.hpp"
 #include "proa/runtime/detail/loop_runtime.hpp"
+#include "proa/runtime/detail/system_error.hpp"
 
 namespace proa::detail {
 namespace {
@@ -64,15 +65,13 @@ class ThreadRuntime final : private OwnContext, public LoopRuntime {
 };
 
 Result<void> ThreadRuntime::start() {
-  const bool started = watchdog_->start() &&
+  const bool started = lanes_->start() && watchdog_->start() &&
                        threads_.emplace_back().start("proa-loop", [this] { wait_for_loop(); }) &&
                        threads_.emplace_back().start("proa-loop", [this] { run_loop(); });
   if (started) return {};
   takeover.stop();
   threads_.clear();
-  return fail(Errc::io_error,
-              "cannot start a thread: the system has none left; raise the limit of processes of "
-              "this user (ulimit -u)");
+  return no_thread_left();
 }
 
 void ThreadRuntime::release(ThreadRuntime* runtime) {

@@ -47,7 +47,7 @@ bool is_aligned(std::span<const ByteView> pieces) {
 
 /// Returns 0 or the errno. On a full disk the last block may be written in part; it is written
 /// again, since every write must begin at a block.
-int write_all(int fd, std::uint64_t offset, std::span<const std::byte> bytes, bool& began) {
+int write_all(int fd, std::uint64_t offset, std::span<const std::byte> bytes) {
   while (!bytes.empty()) {
     const ssize_t wrote = ::pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(offset));
     if (wrote < 0 && errno == EINTR) continue;
@@ -55,7 +55,6 @@ int write_all(int fd, std::uint64_t offset, std::span<const std::byte> bytes, bo
     const std::size_t whole =
         static_cast<std::size_t>(wrote) / DirectWriter::kBlockBytes * DirectWriter::kBlockBytes;
     if (whole == 0) return EIO;  // no progress: would never end
-    began = true;
     offset += whole;
     bytes = bytes.subspan(whole);
   }
@@ -75,12 +74,11 @@ std::optional<int> DirectWriter::write(const UniqueFd& file, std::uint64_t offse
   const bool needs_copy = !is_aligned(pieces);
   if (needs_copy) make_buffer(std::min(left, kBufferBytesMax));
   Copier copier(pieces);
-  bool began = false;
   while (left > 0) {
     ByteView part = pieces.front();
     if (needs_copy) part = copier.fill(buffer_.first(std::min(left, buffer_.size())));
-    const int failed = write_all(fd_.get(), offset, part, began);
-    if (failed == EINVAL && !began) {
+    const int failed = write_all(fd_.get(), offset, part);
+    if (failed == EINVAL) {
       impossible_ = true;
       return std::nullopt;
     }

@@ -148,16 +148,21 @@ void LanePool::make_ready(const std::shared_ptr<LaneState>& lane) {
 /// number of ready lanes. Unlocks first, or the thread would wait again at once, for the mutex.
 void LanePool::wake_thread(Lock lock) {
   const std::size_t ready = ready_.size() + ready_background_.size();
-  if (idle_threads_ < ready && threads_.size() < threads_max_) start_thread();
+  if (idle_threads_ < ready && threads_.size() < threads_max_ && !start_thread())
+    PROA_ASSERT(!threads_.empty());  // one thread is slower but enough for all lanes
   lock.unlock();
   lane_ready_.notify_one();
 }
 
-void LanePool::start_thread() {
+bool LanePool::start() {
+  const std::lock_guard lock(mutex_);
+  return start_thread();
+}
+
+bool LanePool::start_thread() {
   const bool started = threads_.emplace_back().start("proa-lane", [this] { work(); });
-  if (started) return;
-  threads_.pop_back();
-  PROA_ASSERT(!threads_.empty());  // one thread is slower but enough for all lanes
+  if (!started) threads_.pop_back();
+  return started;
 }
 
 /// The next lane to serve, or null.

@@ -26,12 +26,24 @@ bool create_thread(pthread_t& thread, Fn<void()>* body) {
   std::size_t stack_bytes = 0;
   ::pthread_attr_getstacksize(&attributes, &stack_bytes);
   if (stack_bytes < kStackBytesMin) ::pthread_attr_setstacksize(&attributes, kStackBytesMin);
+  const BlockedSignals blocked;
   const bool created = ::pthread_create(&thread, &attributes, run_body, body) == 0;
   ::pthread_attr_destroy(&attributes);
   return created;
 }
 
 }  // namespace
+
+BlockedSignals::BlockedSignals() {
+  sigset_t all = {};
+  ::sigfillset(&all);
+  // A fault of this thread cannot go to another one. If it is blocked, no crash handler runs.
+  for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS})
+    ::sigdelset(&all, fault);
+  ::pthread_sigmask(SIG_SETMASK, &all, &before_);
+}
+
+BlockedSignals::~BlockedSignals() { ::pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
 
 OsThread::~OsThread() {
   if (!started_) return;
@@ -57,15 +69,7 @@ bool OsThread::start_detached(const char* name, Fn<void()> body) {
 bool OsThread::start(const char* name, Fn<void()> body) {
   PROA_ASSERT(!started_);
   auto argument = std::make_unique<Fn<void()>>(std::move(body));
-  sigset_t all = {};
-  sigset_t before = {};
-  ::sigfillset(&all);
-  // A fault of this thread cannot go to another one. If it is blocked, no crash handler runs.
-  for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS})
-    ::sigdelset(&all, fault);
-  ::pthread_sigmask(SIG_SETMASK, &all, &before);  // inherited by the new thread
   started_ = create_thread(thread_, argument.get());
-  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (!started_) return false;
   [[maybe_unused]] const Fn<void()>* run_by_thread = argument.release();
   ::pthread_setname_np(thread_, name);

@@ -70,7 +70,8 @@ Result<void> PosixFile::truncate(std::uint64_t size) {
 /// Not posix_fallocate: where the file system cannot reserve, that one writes every block itself.
 Result<bool> PosixFile::reserve(std::uint64_t size) {
   while (::fallocate(fd_.get(), 0, 0, static_cast<off_t>(size)) != 0) {
-    if (errno == EOPNOTSUPP || errno == ENOSYS) return false;
+    // A container may forbid the call with EPERM.
+    if (errno == EOPNOTSUPP || errno == ENOSYS || errno == EINVAL || errno == EPERM) return false;
     if (errno != EINTR) return file_failure("reserve space for", path_, errno);
   }
   return true;

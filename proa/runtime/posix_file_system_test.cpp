@@ -102,6 +102,26 @@ TEST_F(PosixFiles, AShortWriteIsContinuedAndReportsTheError) {
   EXPECT_EQ(content_of("a"), "123456789a");
 }
 
+// The limit cuts the end of the write to a size that O_DIRECT refuses, as a file system with larger
+// blocks does.
+TEST_F(PosixFiles, AWriteWhoseEndIsRefusedPastTheCacheIsRepeatedThroughIt) {
+  constexpr std::size_t kLimit = (2 << 20) + 10;
+  const auto file = create("a");
+  const std::string half(3 << 19, 'a');
+  ::signal(SIGXFSZ, SIG_IGN);
+  rlimit before = {};
+  ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &before), 0);
+  const rlimit limited{.rlim_cur = kLimit, .rlim_max = before.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &limited), 0);
+
+  const auto written = file->write_at(0, std::array{view_of(half), view_of(half)});
+  ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &before), 0);
+
+  ASSERT_FALSE(written);
+  EXPECT_THAT(written.error().detail, HasSubstr("ulimit -f"));
+  EXPECT_EQ(file->size().value(), kLimit);
+}
+
 // Whole blocks are written with O_DIRECT, all other writes go through the page cache.
 TEST_F(PosixFiles, DirectAndCachedWritesSeeEachOther) {
   const auto file = create("a");

@@ -11,7 +11,11 @@
 
 #include <atomic>
 #include <mutex>
+#include <system_error>
 #include <utility>
+
+#include "proa/runtime/detail/os_thread.hpp"
+#include "proa/runtime/detail/system_error.hpp"
 
 namespace proa {
 namespace {
@@ -134,11 +138,18 @@ class SpdlogLogger final : public ReopenableLogger {
   std::shared_ptr<spdlog::details::thread_pool> writer_;  ///< ends first: writes the rest
 };
 
+Result<std::shared_ptr<spdlog::details::thread_pool>> start_writer() try {
+  const detail::BlockedSignals blocked;
+  return std::make_shared<spdlog::details::thread_pool>(kLinesWaitingMax, 1U);
+} catch (const std::system_error&) {
+  return detail::no_thread_left();
+}
+
 }  // namespace
 
 Result<std::shared_ptr<ReopenableLogger>> make_reopenable_logger(const LogOptions& options) {
+  PROA_TRY(auto writer, start_writer());
   try {
-    auto writer = std::make_shared<spdlog::details::thread_pool>(kLinesWaitingMax, 1U);
     return std::make_shared<SpdlogLogger>(std::move(writer), options);
   } catch (const std::exception& error) {
     return fail(Errc::io_error, "cannot log to " +

@@ -2,7 +2,9 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -43,6 +45,21 @@ TEST(LogFile, IsOpenedAgainAfterItWasRenamed) {
   logger->log(LogLevel::info, "second");
   logger.reset();
   EXPECT_THAT(content_of(directory / "log"), HasSubstr("second"));
+}
+
+// The end of the logger waits for its thread, which would have ended the process.
+TEST(LogFile, HasAThreadThatLeavesSignalsToTheProgram) {
+  const detail::TemporaryDirectory directory;
+  auto logger = make_logger({.file = directory / "log"}).value();
+  sigset_t wanted = {};
+  ::sigemptyset(&wanted);
+  ::sigaddset(&wanted, SIGUSR1);
+  ASSERT_EQ(::pthread_sigmask(SIG_BLOCK, &wanted, nullptr), 0);
+  ASSERT_EQ(::kill(::getpid(), SIGUSR1), 0);
+  logger.reset();
+  const timespec at_once = {};
+  EXPECT_EQ(::sigtimedwait(&wanted, nullptr, &at_once), SIGUSR1);
+  EXPECT_EQ(::pthread_sigmask(SIG_UNBLOCK, &wanted, nullptr), 0);
 }
 
 TEST(LogFile, ThatCannotBeOpenedIsNamed) {

@@ -25,6 +25,8 @@ std::string_view file_hint(int error_number) {
     case EMFILE:
     case ENFILE:
       return "; too many files are open: raise the limit (ulimit -n)";
+    case EFBIG:
+      return "; raise the limit on the size of files (ulimit -f)";
     case EIO:
       return "; the device failed: check the kernel's log before trusting this disk again";
     default:
@@ -37,6 +39,12 @@ Failure file_failure(std::string_view operation, std::string_view path, int erro
   detail.append(operation).append(" ").append(path).append(": ");
   detail.append(system_reason(error_number)).append(file_hint(error_number));
   return fail(Errc::io_error, std::move(detail));
+}
+
+Failure no_thread_left() {
+  return fail(Errc::io_error,
+              "cannot start a thread: the system has none left; raise the limit of processes of "
+              "this user (ulimit -u) or container");
 }
 
 }  // namespace proa::detail

@@ -15,15 +15,15 @@ namespace proa::detail {
 /// it would only cost a copy and push other files out of memory. Threads: one at a time.
 class DirectWriter {
  public:
-  /// O_DIRECT accepts blocks of this size on any device.
+  /// Most file systems accept blocks of this size with O_DIRECT.
   static constexpr std::size_t kBlockBytes = 4096;
 
   static bool fits(std::uint64_t offset, std::size_t bytes) {
     return bytes > 0 && offset % kBlockBytes == 0 && bytes % kBlockBytes == 0;
   }
 
-  /// Writes the pieces, `bytes` in total, and returns 0 or the errno. Nothing: this file has no
-  /// O_DIRECT and nothing was written.
+  /// Writes the pieces, `bytes` in total, and returns 0 or the errno. Nothing: O_DIRECT refuses
+  /// this file or these blocks, and the caller writes all pieces again in another way.
   std::optional<int> write(const UniqueFd& file, std::uint64_t offset,
                            std::span<const ByteView> pieces, std::size_t bytes);
   void release();  ///< frees memory and descriptor until the next write

@@ -47,6 +47,9 @@ class LanePool {
       : loop_(loop), threads_max_(threads_max), takeover_(takeover) {}
   ~LanePool();  ///< no lane may be left
 
+  /// Starts the first thread, which otherwise starts with the first task. False: the system has
+  /// none left.
+  [[nodiscard]] bool start();
   std::unique_ptr<LaneExecutor> make_lane(Lane lane, std::shared_ptr<Activity> activity);
 
   static bool on_lane_thread();  ///< of any pool
@@ -71,7 +74,7 @@ class LanePool {
   void make_ready(const std::shared_ptr<LaneState>& lane);
   void wake_thread(Lock lock);
   std::shared_ptr<LaneState> take_ready();
-  void start_thread();
+  bool start_thread();
   void work();
   void run_one(Lock& lock, const std::shared_ptr<LaneState>& lane);
   /// Snapshots copy for minutes, so half of the threads stay free for the other lanes.

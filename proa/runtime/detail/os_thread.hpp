@@ -2,14 +2,27 @@
 
 #include <pthread.h>
 
+#include <csignal>
+
 #include "proa/base/fn.hpp"
 
 namespace proa::detail {
 
-/// A named thread that blocks all signals but those of its own faults: they go to the threads of
-/// the embedding program, and no system call here is interrupted. The destructor joins it, or
-/// detaches it if the thread itself runs the destructor: the last reference to a runtime may go in
-/// a callback on its own loop.
+/// While it exists, this thread blocks all signals but those of its own faults. A thread that it
+/// starts meanwhile blocks them for good: they go to the threads of the embedding program.
+class BlockedSignals {
+ public:
+  BlockedSignals();
+  BlockedSignals(const BlockedSignals&) = delete;
+  BlockedSignals& operator=(const BlockedSignals&) = delete;
+  ~BlockedSignals();
+
+ private:
+  sigset_t before_ = {};
+};
+
+/// A named thread with BlockedSignals. The destructor joins it, or detaches it if the thread itself
+/// runs the destructor: the last reference to a runtime may go in a callback on its own loop.
 class OsThread {
  public:
   OsThread() = default;
