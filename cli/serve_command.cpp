@@ -1,3 +1,4 @@
+#include <poll.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -29,6 +30,12 @@ void end_at_the_latest_after(Duration limit) {
   constexpr unsigned kGraceSeconds = 3;
   std::signal(SIGALRM, [](int) { ::_exit(static_cast<int>(Exit::failed)); });
   ::alarm(static_cast<unsigned>(limit / std::chrono::seconds{1}) + kGraceSeconds);
+}
+
+/// False if a line would wait for the reader of a full pipe.
+bool output_has_room() {
+  pollfd output{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
+  return ::poll(&output, 1, 0) != 0;
 }
 
 /// An older copy of the data lacks acknowledged writes and votes. So the advice for damaged or
@@ -129,7 +136,7 @@ class ServeCommand {
   void on_signal() {
     if (is_stopping_) return;
     end_at_the_latest_after(settings_.stop_limit);
-    line("stopping");
+    if (output_has_room()) line("stopping");
     stop();
   }
 
@@ -214,6 +221,9 @@ void end_at_once_on_a_signal() {
   std::signal(SIGHUP, SIG_IGN);
   for (const int number : {SIGTERM, SIGINT})
     std::signal(number, [](int) { ::_exit(static_cast<int>(Exit::ok)); });
+  sigset_t none = {};  // the parent may have passed on blocked signals
+  ::sigemptyset(&none);
+  ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
 }
 
 Exit serve_with(const server::Values& flags, const std::string& file) {

@@ -370,6 +370,33 @@ class Signals(ProgramTest):
         server.terminate()
         self.assertEqual(server.wait(timeout=WAIT), OK)
 
+    def test_sigterm_ends_a_server_whose_standard_output_is_full(self):
+        cluster = self.cluster(size=1, flags=["--stop-timeout", "5s"])
+        output = self.directory / "output"
+        os.mkfifo(output)
+        filler = os.open(output, os.O_RDWR | os.O_NONBLOCK)
+        self.addCleanup(os.close, filler)
+        with output.open("w") as writer:
+            server = subprocess.Popen(list(map(str, cluster.command("n1"))), stdout=writer)
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+        printed = b""
+        while not printed.endswith(b"ready\n"):
+            self.assertTrue(select.select([filler], [], [], WAIT)[0], printed)
+            printed += os.read(filler, 4096)
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                os.write(filler, b"x" * 4096)
+        server.terminate()
+        self.assertEqual(server.wait(timeout=WAIT), OK)
+
+    def test_sigterm_ends_a_server_whose_parent_blocked_it(self):
+        cluster = self.cluster(size=1)
+        before = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+        self.addCleanup(signal.pthread_sigmask, signal.SIG_SETMASK, before)
+        cluster.start_all()
+        self.assertEqual(cluster.stop("n1"), OK)
+
     def test_sigterm_hands_leadership_over_although_a_client_does_not_read(self):
         cluster = self.cluster(flags=["--stop-timeout", "4s"])
         cluster.start_all()
