@@ -106,6 +106,15 @@ TEST(Bytes, DistinguishAbsentFromEmpty) {
   EXPECT_EQ(as_int64(bytes_of("x")), std::nullopt);
 }
 
+TEST(SharedBytes, ACopyOfAnySizeIsEqualAndAligned) {
+  for (std::string text = "a"; text.size() < 200; text += static_cast<char>(text.size())) {
+    const SharedBytes copy = SharedBytes::copy_of(text);
+    EXPECT_EQ(text_of(copy), text);
+    EXPECT_NE(copy.data(), view_of(text).data());
+    EXPECT_EQ(reinterpret_cast<std::uintptr_t>(copy.data()) % alignof(std::max_align_t), 0U);
+  }
+}
+
 TEST(BoundedQueue, RefusesAnItemAtTheLimitAndLeavesItUnchanged) {
   using Queue = BoundedQueue<std::unique_ptr<int>>;
   Queue queue{1};

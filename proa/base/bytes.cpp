@@ -1,10 +1,36 @@
 #include "proa/base/bytes.hpp"
 
+#include <algorithm>
+#include <array>
+#include <cstddef>
+
 #include "proa/base/detail/byte_order.hpp"
 
 namespace proa {
 
+namespace {
+
+/// One allocation for the bytes and their reference count.
+template <std::size_t kBytesMax>
+SharedBytes copy_of_few(ByteView bytes) {
+  struct alignas(std::max_align_t) Block {
+    std::array<std::byte, kBytesMax> room = {};
+  };
+  auto block = std::make_shared<Block>();
+  std::ranges::copy(bytes, block->room.begin());
+  const ByteView view{block->room.data(), bytes.size()};
+  return {std::move(block), view};
+}
+
+}  // namespace
+
+// None of these blocks needs more memory than a vector with its bytes.
 SharedBytes SharedBytes::copy_of(ByteView bytes) {
+  if (bytes.empty()) return take(std::vector<std::byte>{});
+  if (bytes.size() <= 16) return copy_of_few<16>(bytes);
+  if (bytes.size() <= 48) return copy_of_few<48>(bytes);
+  if (bytes.size() <= 80) return copy_of_few<80>(bytes);
+  if (bytes.size() <= 112) return copy_of_few<112>(bytes);
   return take(std::vector<std::byte>{bytes.begin(), bytes.end()});
 }
 
