@@ -8,9 +8,9 @@ constexpr std::size_t kValueBytesPerKey = 4096;
 
 std::int64_t counted_keys(const Bucket& bucket) {
   std::size_t bytes = 0;
-  for (const auto& [key, item] : bucket.items)
-    bytes += item.value.size();
-  return static_cast<std::int64_t>(bucket.items.size() + bytes / kValueBytesPerKey);
+  for (const Record::Owner& record : bucket.records())
+    bytes += record->item.value.size();
+  return static_cast<std::int64_t>(bucket.size() + bytes / kValueBytesPerKey);
 }
 
 }  // namespace

@@ -1,44 +1,49 @@
 #include "kv/detail/shard.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
-
-#include "proa/base/checksum.hpp"
 
 namespace proa::kv {
 namespace {
 
-void move_keys_below(std::uint32_t hash, auto& from, auto& to) {
-  while (!from.empty() && from.begin()->first.hash < hash)
-    to.insert(to.end(), from.extract(from.begin()));
+constexpr std::size_t kLikelySlotsMax = 8;
+
+/// Keys with one hash can fill several buckets.
+bool is_before(KeyView key, const Shard::Slot& slot) {
+  if (key.hash != slot.first_hash) return key.hash < slot.first_hash;
+  return key < slot.bucket->records().front()->key();
 }
 
 }  // namespace
 
-KeyView::KeyView(ByteView key) : text(text_of(key)), hash(crc32c(key)) {}
-
-std::size_t Shard::slot_of(std::uint32_t hash) const {
-  if (slots.size() <= 1) return 0;
-  const auto second = std::next(slots.begin());
-  return static_cast<std::size_t>(
-      std::ranges::upper_bound(second, slots.end(), hash, {}, &Slot::first_hash) - second);
+std::span<const Shard::Slot> Shard::likely_slots(std::uint32_t hash) const {
+  if (slots.size() <= kLikelySlotsMax) return slots;
+  const auto middle = static_cast<std::size_t>((std::uint64_t{hash} * slots.size()) >> 32);
+  const std::size_t end = std::clamp(middle + kLikelySlotsMax / 2, kLikelySlotsMax, slots.size());
+  return std::span{slots}.first(end).last(kLikelySlotsMax);
 }
 
-const Bucket* Shard::bucket_of(std::uint32_t hash) const {
-  return slots.empty() ? nullptr : slots[slot_of(hash)].bucket.get();
+std::size_t Shard::slot_of(KeyView key) const {
+  if (slots.size() <= 1) return 0;
+  const std::span<const Slot> likely = likely_slots(key.hash);
+  const Slot& first = is_before(key, likely.front()) ? slots.front() : likely.front();
+  const Slot& last = is_before(key, likely.back()) ? likely.back() : slots.back();
+  const Slot* const after = std::upper_bound(&first + 1, &last + 1, key, is_before);
+  return static_cast<std::size_t>(after - slots.data()) - 1;
+}
+
+const Record* Shard::find(KeyView key) const {
+  return slots.empty() ? nullptr : slots[slot_of(key)].bucket->find(key);
 }
 
 void Shard::split(std::size_t slot) {
-  Bucket& later = *slots[slot].bucket;
-  const std::uint32_t middle = std::next(later.items.begin(), Bucket::kKeysMax / 2)->first.hash;
-  if (middle == later.items.begin()->first.hash) return;  // keys with one hash stay together
-  auto earlier = std::make_shared<Bucket>();
-  earlier->copied_at = later.copied_at;
-  move_keys_below(middle, later.items, earlier->items);
-  move_keys_below(middle, later.deadlines, earlier->deadlines);
-  const std::uint32_t first_hash = std::exchange(slots[slot].first_hash, middle);
-  slots.insert(slots.begin() + static_cast<std::ptrdiff_t>(slot), {first_hash, std::move(earlier)});
+  Bucket& earlier = *slots[slot].bucket;
+  auto later = std::make_shared<Bucket>();
+  later->copied_at = earlier.copied_at;
+  earlier.move_from(earlier.size() / 2, *later);
+  const std::uint32_t first_hash = later->records().front()->key().hash;
+  slots.insert(slots.begin() + static_cast<std::ptrdiff_t>(slot + 1),
+               {first_hash, std::move(later)});
 }
 
 }  // namespace proa::kv

@@ -164,12 +164,13 @@ Result<void> write_snapshot(const TableImage& image, std::optional<UnixTime> log
     bytes.fixed32(key.hash);
   }
   const auto write_keys = [&](const Bucket& bucket) -> Result<void> {
-    for (const auto& [key, item] : bucket.items) {
+    bucket.prefetch_records();
+    for (const Record::Owner& record : bucket.records()) {
       bytes.byte(kString);
-      bytes.number(item.modified.value);
-      if (log_time) bytes.number(static_cast<std::uint64_t>(bucket.deadline_of(key).milliseconds));
-      bytes.string(view_of(key.text));
-      bytes.string(item.value);
+      bytes.number(record->item.modified.value);
+      if (log_time) bytes.number(static_cast<std::uint64_t>(record->deadline.milliseconds));
+      bytes.string(view_of(record->key().text));
+      bytes.string(record->item.value);
       if (bytes.size() >= kBlockBytes) PROA_TRY(write_block(bytes, chain, sink));
     }
     return {};

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -8,21 +9,18 @@
 namespace proa::kv {
 namespace {
 
-// Estimates for a 64-bit system: nodes of the trees with their allocation, and the block that owns
-// a value.
-constexpr std::uint64_t kItemBytes = 192;
-constexpr std::uint64_t kDeadlineBytes = 160;
-constexpr std::size_t kInlineKeyBytes = 15;  ///< a std::string allocates memory for longer keys
+// Estimates for a 64-bit system: a record, its share of a bucket and the block that owns a value;
+// a node of DueKeys.
+constexpr std::uint64_t kItemBytes = 152;
+constexpr std::uint64_t kDeadlineBytes = 48;
 
 /// So many cleared keys are freed for each kItemBytes that are added: the memory of a table that is
 /// filled again must not double.
 constexpr std::size_t kClearedKeysPerKey = 4;
 
-std::uint64_t bytes_of_key(std::string_view key) {
-  return key.size() > kInlineKeyBytes ? key.size() : 0;
+std::uint64_t memory_of(const Record& record) {
+  return Table::bytes_of(view_of(record.key().text), {&record.item, record.deadline});
 }
-
-StoredKey stored(KeyView key) { return {.text = std::string{key.text}, .hash = key.hash}; }
 
 }  // namespace
 
@@ -47,17 +45,13 @@ Table::Table() : open_images_(std::make_shared<std::atomic<std::uint64_t>>(0)) {
 
 Table::Found Table::find(ByteView key) const {
   const KeyView wanted{key};
-  const Bucket* const bucket = shards_[shard_of(wanted)]->bucket_of(wanted.hash);
-  if (bucket == nullptr) return {};
-  const auto found = bucket->items.find(wanted);
-  if (found == bucket->items.end()) return {};
-  return {.item = &found->second, .deadline = bucket->deadline_of(wanted)};
+  const Record* const record = shards_[shard_of(wanted)]->find(wanted);
+  return record == nullptr ? Found{} : Found{&record->item, record->deadline};
 }
 
 std::uint64_t Table::bytes_of(ByteView key, const Found& found) {
-  const std::uint64_t name = bytes_of_key(text_of(key));
-  const std::uint64_t deadline = found.deadline == UnixTime{} ? 0 : kDeadlineBytes + name;
-  return kItemBytes + name + found.item->value.size() + deadline;
+  const std::uint64_t deadline = found.deadline == UnixTime{} ? 0 : kDeadlineBytes;
+  return kItemBytes + key.size() + found.item->value.size() + deadline;
 }
 
 /// Copies a shard or bucket if an open image may have it. One that was copied after the newest
@@ -75,88 +69,86 @@ Part& Table::writable(std::shared_ptr<Part>& part) {
 void Table::put(ByteView key, Item item, UnixTime deadline) {
   const KeyView wanted{key};
   const std::uint64_t bytes_before = bytes_;
-  move_due(wanted.hash, store(wanted, std::move(item), deadline), deadline);
+  Record& record = find_or_insert(wanted);
+  if (record.deadline != deadline) {
+    if (record.deadline != UnixTime{}) due_.erase(record.due);
+    record.due = deadline == UnixTime{} ? DueKeys::iterator{} : due_.emplace(deadline, wanted.hash);
+  }
+  assign(record, std::move(item), deadline);
   if (bytes_before < bytes_)
     free_cleared(kClearedKeysPerKey * (bytes_ - bytes_before) / kItemBytes);
 }
 
 void Table::load(ByteView key, Item item, UnixTime deadline) {
-  store(KeyView{key}, std::move(item), deadline);
+  assign(find_or_insert(KeyView{key}), std::move(item), deadline);
 }
 
 /// A large tree is built much faster from sorted keys.
 void Table::end_load() {
-  std::vector<DueKeys::value_type> due;
+  using Due = std::pair<DueKeys::value_type, Record*>;
+  std::vector<Due> all;
   for (const auto& shard : shards_) {
     for (const Shard::Slot& slot : shard->slots) {
-      for (const auto& [key, deadline] : slot.bucket->deadlines)
-        due.emplace_back(deadline, key.hash);
+      for (const Record::Owner& record : slot.bucket->records()) {
+        if (record->deadline == UnixTime{}) continue;
+        all.emplace_back(std::pair{record->deadline, record->key().hash}, record.get());
+      }
     }
   }
-  std::ranges::sort(due);
-  due_ = DueKeys(due.begin(), due.end());
+  std::ranges::sort(all, {}, &Due::first);
+  for (const auto& [due, record] : all)
+    record->due = due_.insert(due_.end(), due);
 }
 
-UnixTime Table::store(KeyView key, Item item, UnixTime deadline) {
+Record& Table::find_or_insert(KeyView key) {
   Shard& shard = writable(shards_[shard_of(key)]);
   if (shard.slots.empty()) shard.slots.push_back({.bucket = std::make_shared<Bucket>()});
-  const std::size_t slot = shard.slot_of(key.hash);
+  const std::size_t slot = shard.slot_of(key);
   Bucket& bucket = writable(shard.slots[slot].bucket);
-  const UnixTime before = set_deadline(bucket, key, deadline);
-  last_change_ = std::max(last_change_, item.modified);
-  bytes_ += item.value.size();
-  const auto place = bucket.items.lower_bound(key);
-  if (place != bucket.items.end() && !KeyOrder{}(key, place->first)) {
-    bytes_ -= place->second.value.size();
-    place->second = std::move(item);
-    return before;
-  }
-  bucket.items.emplace_hint(place, stored(key), std::move(item));
+  if (Record* const found = bucket.find(key)) return *found;
+  Record& record = bucket.insert(key);
   ++shard.keys;
   ++size_;
-  bytes_ += kItemBytes + bytes_of_key(key.text);
-  if (bucket.items.size() > Bucket::kKeysMax) shard.split(slot);
-  return before;
+  bytes_ += memory_of(record);
+  if (bucket.size() == Bucket::kKeysMax) shard.split(slot);
+  return record;
+}
+
+void Table::assign(Record& record, Item item, UnixTime deadline) {
+  last_change_ = std::max(last_change_, item.modified);
+  bytes_ -= memory_of(record);
+  record.item = std::move(item);
+  record.deadline = deadline;
+  bytes_ += memory_of(record);
 }
 
 bool Table::erase(ByteView key) {
   const KeyView wanted{key};
-  const Bucket* const found = shards_[shard_of(wanted)]->bucket_of(wanted.hash);
-  if (found == nullptr || !found->items.contains(wanted)) return false;
+  if (shards_[shard_of(wanted)]->find(wanted) == nullptr) return false;
   Shard& shard = writable(shards_[shard_of(wanted)]);
-  const auto slot = shard.slots.begin() + static_cast<std::ptrdiff_t>(shard.slot_of(wanted.hash));
+  const auto slot = shard.slots.begin() + static_cast<std::ptrdiff_t>(shard.slot_of(wanted));
   Bucket& bucket = writable(slot->bucket);
-  const auto place = bucket.items.find(wanted);
-  bytes_ -= kItemBytes + bytes_of_key(wanted.text) + place->second.value.size();
+  const Record::Owner record = bucket.remove(wanted);
+  bytes_ -= memory_of(*record);
   --shard.keys;
   --size_;
-  deleted_.add({.hash = wanted.hash, .modified = place->second.modified});
-  move_due(wanted.hash, set_deadline(bucket, wanted, {}), {});
-  bucket.items.erase(place);
-  if (bucket.items.empty()) shard.slots.erase(slot);
+  deleted_.add({.hash = wanted.hash, .modified = record->item.modified});
+  if (record->deadline != UnixTime{}) due_.erase(record->due);
+  if (bucket.size() == 0) {
+    shard.slots.erase(slot);
+  } else if (bucket.size() <= Bucket::kKeysMax / 4 && shard.slots.size() > 1) {
+    merge_with_next(shard, slot == shard.slots.begin() ? slot : slot - 1);
+  }
   return true;
 }
 
-UnixTime Table::set_deadline(Bucket& bucket, KeyView key, UnixTime deadline) {
-  const auto place = bucket.deadlines.lower_bound(key);
-  if (place == bucket.deadlines.end() || KeyOrder{}(key, place->first)) {
-    if (deadline == UnixTime{}) return {};
-    bucket.deadlines.emplace_hint(place, stored(key), deadline);
-    bytes_ += kDeadlineBytes + bytes_of_key(key.text);
-    return {};
-  }
-  const UnixTime before = std::exchange(place->second, deadline);
-  if (deadline == UnixTime{}) {
-    bucket.deadlines.erase(place);
-    bytes_ -= kDeadlineBytes + bytes_of_key(key.text);
-  }
-  return before;
-}
-
-void Table::move_due(std::uint32_t hash, UnixTime from, UnixTime to) {
-  if (from == to) return;
-  if (from != UnixTime{}) due_.erase(due_.find({from, hash}));
-  if (to != UnixTime{}) due_.emplace(to, hash);
+/// A bucket with few keys needs as much memory as a full one. Two that would soon be split again
+/// stay apart.
+void Table::merge_with_next(Shard& shard, std::vector<Shard::Slot>::iterator slot) {
+  const auto next = slot + 1;
+  if (slot->bucket->size() + next->bucket->size() > Bucket::kKeysMax * 3 / 4) return;
+  writable(next->bucket).move_from(0, writable(slot->bucket));
+  shard.slots.erase(next);
 }
 
 void Table::clear() {
@@ -194,13 +186,12 @@ UnixTime Table::next_deadline() const {
 void Table::erase_due(UnixTime time, std::size_t keys_max) {
   for (std::size_t erased = 0; erased < keys_max; ++erased) {
     if (due_.empty() || due_.begin()->first > time) return;
-    const auto [deadline, hash] = *due_.begin();
-    const auto& deadlines = shards_[hash % kShards]->bucket_of(hash)->deadlines;
-    auto place = deadlines.lower_bound(KeyView::before_all_with(hash));
-    while (place != deadlines.end() && place->second != deadline)
-      ++place;  // another key with this hash
-    PROA_ASSERT(place != deadlines.end());
-    const std::string key = place->first.text;
+    const UnixTime deadline = due_.begin()->first;
+    const std::uint32_t hash = due_.begin()->second;
+    const Record* const record = shards_[hash % kShards]->find_from(
+        hash, [&](const Record& with_hash) { return with_hash.deadline == deadline; });
+    PROA_ASSERT(record != nullptr);
+    const std::string key{record->key().text};
     const bool existed = erase(view_of(key));
     PROA_ASSERT(existed);
     ++expired_;

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -28,28 +29,22 @@ std::uint32_t hash_at(std::uint64_t position) {
          static_cast<std::uint32_t>(shard_at(position));
 }
 
-/// Calls `visit(bucket, key)` for the keys from `position` on, until it returns false.
+/// Calls `visit(record)` for the keys from `position` on, until it returns false.
 void visit_keys(const Shards& shards, std::uint64_t position, const auto& visit) {
   for (; position < kScanEnd; position = std::uint64_t{shard_at(position) + 1} << kInShardBits) {
-    const KeyView first = KeyView::before_all_with(hash_at(position));
-    for (const Shard::Slot& slot : shards[shard_at(position)]->slots_from(first.hash)) {
-      const auto& items = slot.bucket->items;
-      for (auto at = items.lower_bound(first); at != items.end(); ++at)
-        if (!visit(*slot.bucket, at->first)) return;
-    }
+    if (shards[shard_at(position)]->find_from(hash_at(position), std::not_fn(visit))) return;
   }
 }
 
 /// The key that has `rank` keys before it. The table has more keys than that.
-std::pair<const Bucket&, const StoredKey&> key_at(const Shards& shards, std::uint64_t rank) {
+const Record& key_at(const Shards& shards, std::uint64_t rank) {
   const auto* shard = shards.data();
   for (; rank >= (*shard)->keys; ++shard)
     rank -= (*shard)->keys;
   auto slot = (*shard)->slots.begin();
-  for (; rank >= slot->bucket->items.size(); ++slot)
-    rank -= slot->bucket->items.size();
-  const Bucket& bucket = *slot->bucket;
-  return {bucket, std::next(bucket.items.begin(), static_cast<std::ptrdiff_t>(rank))->first};
+  for (; rank >= slot->bucket->size(); ++slot)
+    rank -= slot->bucket->size();
+  return *slot->bucket->records()[static_cast<std::size_t>(rank)];
 }
 
 StepReply page(std::uint64_t next, std::vector<Part> keys) {
@@ -65,7 +60,7 @@ StepReply page(std::uint64_t next, std::vector<Part> keys) {
 }  // namespace
 
 /// Also false if no work is left.
-bool TableReader::fits(const SharedBytes& pattern, const StoredKey& key) {
+bool TableReader::fits(const SharedBytes& pattern, KeyView key) {
   if (!take_work(kWorkPerKey)) return false;
   return pattern.data() == nullptr || matches(text_of(pattern), key.text, work_left_, escapes_);
 }
@@ -79,7 +74,8 @@ StepReply TableReader::scan(const Query& query) {
   std::uint32_t last_hash = 0;
   std::optional<StepReply> ended;
   const auto from = static_cast<std::uint64_t>(query.numbers[0]);
-  visit_keys(table_.shards(), from, [&](const Bucket& bucket, const StoredKey& key) {
+  visit_keys(table_.shards(), from, [&](const Record& record) {
+    const KeyView key = record.key();
     // Keys with the same hash have the same position, so one step returns all of them.
     const bool is_full = seen >= keys_max || bytes >= kScannedBytesMax;
     if (is_full && key.hash != last_hash) {
@@ -93,7 +89,7 @@ StepReply TableReader::scan(const Query& query) {
       ended = too_much_work();
       return false;
     }
-    if (is_wanted && is_live(bucket.deadline_of(key))) {
+    if (is_wanted && is_live(record.deadline)) {
       bytes += key.text.size();
       found.emplace_back(SharedBytes::copy_of(key.text));
     }
@@ -111,13 +107,14 @@ StepReply TableReader::matching(const SharedBytes& pattern) {
   Values found;
   std::size_t bytes = 0;
   std::optional<StepReply> refused;
-  visit_keys(table_.shards(), 0, [&](const Bucket& bucket, const StoredKey& key) {
+  visit_keys(table_.shards(), 0, [&](const Record& record) {
+    const KeyView key = record.key();
     const bool is_wanted = fits(pattern, key);
     if (work_left_ == 0) {
       refused = too_much_work();
       return false;
     }
-    if (!is_wanted || !is_live(bucket.deadline_of(key))) return true;
+    if (!is_wanted || !is_live(record.deadline)) return true;
     bytes += key.text.size();
     if (bytes > kMatchingBytesMax) {
       refused = Refusal{"ERR the keys that match have more than " +
@@ -136,8 +133,8 @@ StepReply TableReader::random_key() {
   Random random{seed_};
   for (int draw = 0; draw < kDrawsMax && table_.size() > 0; ++draw) {
     if (!take_work(kShards)) return too_much_work();
-    const auto [bucket, key] = key_at(table_.shards(), random.below(table_.size()));
-    if (is_live(bucket.deadline_of(key))) return SharedBytes::copy_of(key.text);
+    const Record& record = key_at(table_.shards(), random.below(table_.size()));
+    if (is_live(record.deadline)) return SharedBytes::copy_of(record.key().text);
   }
   return Nil{};
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kv/detail/table_reader.hpp"
+#include "kv/detail/test_support.hpp"
 #include "proa/base/random.hpp"
 
 namespace proa::kv {
@@ -19,8 +20,8 @@ Contents contents_of(const TableImage& image) {
   Contents contents;
   for (const auto& shard : image.shards()) {
     for (const Shard::Slot& slot : shard->slots) {
-      for (const auto& [key, item] : slot.bucket->items)
-        contents.emplace(key.text, text_of(item.value));
+      for (const Record::Owner& record : slot.bucket->records())
+        contents.emplace(record->key().text, text_of(record->item.value));
     }
   }
   return contents;
@@ -30,13 +31,22 @@ void put(Table& table, std::string_view key, std::string_view value) {
   table.put(view_of(key), {.value = SharedBytes::copy_of(value)});
 }
 
-/// They fill many buckets of the first shard.
-std::vector<std::string> keys_of_one_shard(std::size_t count) {
+/// They fill many buckets of the shard.
+std::vector<std::string> keys_of_one_shard(std::size_t count, std::size_t shard = 0) {
   std::vector<std::string> keys;
   for (int number = 0; keys.size() < count; ++number) {
     std::string key = std::to_string(number);
-    if (KeyView{view_of(key)}.hash % kShards == 0) keys.push_back(std::move(key));
+    if (KeyView{view_of(key)}.hash % kShards == shard) keys.push_back(std::move(key));
   }
+  return keys;
+}
+
+/// Many have one hash, and others lie before and after them in their shard.
+std::vector<std::string> keys_around_one_hash() {
+  const std::size_t shard = Table::shard_of(KeyView{view_of(with_common_hash(""))});
+  std::vector<std::string> keys = keys_of_one_shard(300, shard);
+  for (int number = 0; number < 150; ++number)
+    keys.push_back(with_common_hash(std::to_string(number)));
   return keys;
 }
 
@@ -132,6 +142,16 @@ TEST(Table, CopiesOnlyTheNeighboursOfAKeyThatChanges) {
   EXPECT_LE(copied, Bucket::kKeysMax);
 }
 
+TEST(Table, NeedsFewBucketsAfterMostKeysAreErased) {
+  const std::vector<std::string> keys = keys_of_one_shard(1000);
+  Table table;
+  for (const std::string& key : keys)
+    put(table, key, "v");
+  for (const std::string& key : std::span{keys}.subspan(50))
+    ASSERT_TRUE(table.erase(view_of(key)));
+  EXPECT_LE(table.shards()[0]->slots.size(), 6U);
+}
+
 TEST(Table, FreesClearedKeysInSmallSteps) {
   const SharedBytes value = SharedBytes::copy_of("v");
   Table table;
@@ -172,9 +192,9 @@ TEST(Table, ALoadedKeyExpiresAtItsLastDeadline) {
   EXPECT_EQ(table.next_deadline(), UnixTime{9});
 }
 
-// Buckets split and vanish while images are open.
+// Buckets split, merge and vanish while images are open.
 TEST(Table, AndItsImagesEqualAMapAfterRandomChanges) {
-  const std::vector<std::string> keys = keys_of_one_shard(300);
+  const std::vector<std::string> keys = keys_around_one_hash();
   Random random{1};
   Table table;
   std::map<std::string, std::int64_t> deadlines;  // 0: none
@@ -211,7 +231,7 @@ TEST(Table, AndItsImagesEqualAMapAfterRandomChanges) {
 
 // A transaction may have RANDOMKEY, and each server has its own buckets after a restore.
 TEST(Table, RepliesDoNotDependOnTheOrderOfInsertion) {
-  std::vector<std::string> keys = keys_of_one_shard(300);
+  std::vector<std::string> keys = keys_around_one_hash();
   std::array<Table, 2> tables;
   for (Table& table : tables) {
     for (const std::string& key : keys)
@@ -224,7 +244,7 @@ TEST(Table, RepliesDoNotDependOnTheOrderOfInsertion) {
     return reply;
   };
   std::set<std::string> drawn;
-  for (std::uint64_t seed = 0; seed < 4000; ++seed)
+  for (std::uint64_t seed = 0; seed < 8000; ++seed)
     drawn.emplace(text_of(std::get<SharedBytes>(answer({.kind = QueryKind::random_key}, seed))));
   EXPECT_EQ(drawn.size(), keys.size());
   std::size_t scanned = 0;

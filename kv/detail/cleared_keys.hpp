@@ -2,16 +2,12 @@
 
 #include <cstdint>
 #include <memory>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "kv/detail/shard.hpp"
 
 namespace proa::kv {
-
-/// The deadlines of a table's keys with their hashes, the earliest first.
-using DueKeys = std::multiset<std::pair<UnixTime, std::uint32_t>>;
 
 /// Keeps the memory of a table that was cleared, and frees it in small steps. Threads: one at a
 /// time; an image may still read the shards.

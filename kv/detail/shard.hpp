@@ -1,66 +1,21 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <span>
-#include <string>
-#include <string_view>
+#include <utility>
 #include <vector>
 
-#include "kv/unix_time.hpp"
-#include "proa/base/bytes.hpp"
-#include "proa/base/ids.hpp"
+#include "kv/detail/bucket.hpp"
 
 namespace proa::kv {
-
-struct Item {
-  SharedBytes value = {};
-  LogIndex modified = {};  ///< index of the entry that last changed the value or its deadline
-};
-
-/// A key with its hash. The hash decides the shard and the order inside it, so a position in the
-/// table is a number that stays valid while keys change.
-struct KeyView {
-  std::string_view text = {};
-  std::uint32_t hash = 0;
-
-  explicit KeyView(ByteView key);
-  KeyView(std::string_view key, std::uint32_t key_hash) : text(key), hash(key_hash) {}
-  static KeyView before_all_with(std::uint32_t hash) { return {{}, hash}; }
-};
-struct StoredKey {
-  std::string text = {};
-  std::uint32_t hash = 0;
-};
-struct KeyOrder {
-  using is_transparent = void;
-  bool operator()(const auto& a, const auto& b) const {
-    return a.hash != b.hash ? a.hash < b.hash : a.text < b.text;
-  }
-};
-
-/// A few neighbouring keys. The table copies and frees whole buckets.
-struct Bucket {
-  static constexpr std::size_t kKeysMax = 32;  ///< more only if many keys have the same hash
-
-  std::map<StoredKey, Item, KeyOrder> items = {};
-  std::map<StoredKey, UnixTime, KeyOrder> deadlines = {};  ///< of the keys that have one
-  std::uint64_t copied_at = 0;                             ///< see Table::writable
-
-  /// UnixTime{}: none.
-  UnixTime deadline_of(const auto& key) const {
-    if (deadlines.empty()) return {};
-    const auto found = deadlines.find(key);
-    return found == deadlines.end() ? UnixTime{} : found->second;
-  }
-};
 
 /// The buckets of a part of the table, in the order of their keys. No bucket is empty. Where one
 /// ends depends on the history of the table, so no reply may depend on it.
 struct Shard {
   struct Slot {
-    std::uint32_t first_hash = 0;  ///< the first slot also has all smaller ones
+    /// No earlier bucket has a larger hash. This one has no smaller one, unless it is the first.
+    std::uint32_t first_hash = 0;
     std::shared_ptr<Bucket> bucket = {};
   };
 
@@ -68,14 +23,19 @@ struct Shard {
   std::uint64_t keys = 0;
   std::uint64_t copied_at = 0;  ///< see Table::writable
 
-  /// The slot for keys with this hash; 0 without slots.
-  std::size_t slot_of(std::uint32_t hash) const;
-  /// That slot and all after it.
-  std::span<const Slot> slots_from(std::uint32_t hash) const {
-    return std::span{slots}.subspan(slot_of(hash));
+  std::size_t slot_of(KeyView key) const;  ///< 0 without slots
+  /// The few slots that slot_of looks at first. Hashes are usually spread evenly.
+  std::span<const Slot> likely_slots(std::uint32_t hash) const;
+  const Record* find(KeyView key) const;  ///< nullptr: there is no such key
+  /// The first record with this hash or a larger one that `is_wanted`, or nullptr.
+  const Record* find_from(std::uint32_t hash, const auto& is_wanted) const {
+    for (const Slot& slot : std::span{slots}.subspan(slot_of(KeyView::before_all_with(hash)))) {
+      for (const Record::Owner& record : slot.bucket->records().subspan(slot.bucket->rank_of(hash)))
+        if (is_wanted(std::as_const(*record))) return record.get();
+    }
+    return nullptr;
   }
-  const Bucket* bucket_of(std::uint32_t hash) const;  ///< nullptr without slots
-  /// Moves the first keys of this slot to a new bucket before it. Items keep their addresses.
+  /// Moves half of the keys of this slot to a new bucket after it.
   void split(std::size_t slot);
 };
 

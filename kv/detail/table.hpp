@@ -47,12 +47,16 @@ class Table {
   };
 
   Table();
+  // A copy would have records that point into `due_` of the original.
+  Table(Table&&) = default;
+  Table& operator=(Table&&) = default;
 
   /// Also finds a key whose deadline has passed, until it is erased.
   Found find(ByteView key) const;
   /// With UnixTime{} as its deadline the key does not expire.
   void put(ByteView key, Item item, UnixTime deadline = {});
-  /// As put, for the many keys of a snapshot. No key is changed otherwise until end_load.
+  /// As put, for the many keys of a snapshot. Until end_load, the table has no other change and no
+  /// image.
   void load(ByteView key, Item item, UnixTime deadline);
   void end_load();
   bool erase(ByteView key);
@@ -85,15 +89,15 @@ class Table {
   LogIndex last_change() const { return last_change_; }  ///< of all keys
 
   const Shards& shards() const { return shards_; }
+  static std::size_t shard_of(KeyView key) { return key.hash % kShards; }
 
  private:
-  static std::size_t shard_of(KeyView key) { return key.hash % kShards; }
   template <class Part>
   Part& writable(std::shared_ptr<Part>& part);
-  /// These two return the deadline that the key had, and leave `due_` as it is.
-  UnixTime store(KeyView key, Item item, UnixTime deadline);
-  UnixTime set_deadline(Bucket& bucket, KeyView key, UnixTime deadline);
-  void move_due(std::uint32_t hash, UnixTime from, UnixTime to);
+  Record& find_or_insert(KeyView key);
+  void merge_with_next(Shard& shard, std::vector<Shard::Slot>::iterator slot);
+  /// Leaves `due_` as it is.
+  void assign(Record& record, Item item, UnixTime deadline);
 
   Shards shards_;
   std::uint64_t size_ = 0;

@@ -39,7 +39,7 @@ class TableReader {
   bool is_live(UnixTime deadline);
   /// False: nothing is left.
   bool take_work(std::size_t amount);
-  bool fits(const SharedBytes& pattern, const StoredKey& key);
+  bool fits(const SharedBytes& pattern, KeyView key);
   StepReply value_of(ByteView key);
   Values values_of(const std::vector<SharedBytes>& keys);
   std::int64_t count_existing(const std::vector<SharedBytes>& keys);

@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "kv/store.hpp"
+#include "proa/base/checksum.hpp"
+#include "proa/base/detail/byte_order.hpp"
 
 // For tests: a store without Raft, and snapshots in memory.
 
@@ -38,6 +40,11 @@ inline Reply ask(const Store& store, QueryKind kind, const std::vector<std::stri
   for (const std::string& key : keys)
     query.keys.push_back(SharedBytes::copy_of(key));
   return store.answer(query);
+}
+
+/// All texts that end with their own checksum have the same checksum.
+inline std::string with_common_hash(const std::string& key) {
+  return key + std::string{text_of(little_endian(crc32c(view_of(key))))};
 }
 
 inline Reply value(std::string_view text) { return SharedBytes::copy_of(text); }
