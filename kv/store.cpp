@@ -41,13 +41,32 @@ bool is_version_2(ByteView command) {
   return static_cast<std::uint8_t>(command.front()) >= kCommandVersion2;
 }
 
+/// Decodes the first few entries, and prefetches their keys.
+void decode_next(std::span<const Committed> entries, std::vector<Result<Command>>& commands,
+                 Prefetcher& prefetcher) {
+  entries = entries.first(std::min(entries.size(), Prefetcher::kRequests));
+  commands.clear();
+  commands.reserve(entries.size());
+  for (const Committed& entry : entries) {
+    commands.push_back(decode_command(entry.command));
+    if (commands.back()) prefetcher.add(*commands.back());
+  }
+  prefetcher.run();
+}
+
 }  // namespace
 
 void Store::apply(std::span<const Committed> batch, Responses& responses) {
   std::optional<Error> failure = state_.with([&](State& state) {
-    for (std::size_t position = 0; position < batch.size(); ++position) {
-      Reply reply = apply_one(state, batch[position]);
-      if (responses.wanted(position)) responses.set(position, std::move(reply));
+    Prefetcher prefetcher{state.table};
+    std::vector<Result<Command>> commands;
+    for (std::size_t position = 0; position < batch.size();) {
+      decode_next(batch.subspan(position), commands, prefetcher);
+      for (Result<Command>& command : commands) {
+        Reply reply = apply_one(state, batch[position], command);
+        if (responses.wanted(position)) responses.set(position, std::move(reply));
+        ++position;
+      }
     }
     update_figures(state);
     return state.failure;
@@ -55,9 +74,8 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
   if (failure && stopped_) std::exchange(stopped_, {})(*std::move(failure));
 }
 
-Reply Store::apply_one(State& state, const Committed& entry) {
+Reply Store::apply_one(State& state, const Committed& entry, Result<Command>& command) {
   if (state.failure) return command_failed(*state.failure);
-  auto command = decode_command(entry.command);
   if (!command && command.error().code == Errc::unsupported_protocol) {
     command.error().detail =
         "entry " + to_string(entry.index) + " of the log is " + command.error().detail;

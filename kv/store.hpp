@@ -1,10 +1,14 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "kv/command.hpp"
+#include "kv/detail/prefetcher.hpp"
 #include "kv/detail/table.hpp"
 #include "kv/limits.hpp"
 #include "kv/query.hpp"
@@ -40,6 +44,18 @@ class Store final : public Fsm {
     /// much.
     std::optional<Reply> answer(const Query& query, WallTime now, std::size_t work_max = kWorkMax);
     std::size_t work() const { return work_; }  ///< of all answers so far, see work_max_of
+    /// Makes the answers to several queries faster. Call it before the answer to each `position`:
+    /// it prefetches a group of them at the first position of that group.
+    template <class Request, class QueryOf = std::identity>
+    void prefetch(const std::vector<Request>& all, std::size_t position,
+                  QueryOf query_of = {}) const {
+      if (position % Prefetcher::kRequests != 0) return;
+      Prefetcher prefetcher{state_.table};
+      const std::size_t end = std::min(all.size(), position + Prefetcher::kRequests);
+      for (; position < end; ++position)
+        prefetcher.add(std::invoke(query_of, all[position]));
+      prefetcher.run();
+    }
 
    private:
     friend Store;
@@ -114,7 +130,7 @@ class Store final : public Fsm {
     UnixTime next_deadline = {};
     UnixTime log_time = {};
   };
-  static Reply apply_one(State& state, const Committed& entry);
+  static Reply apply_one(State& state, const Committed& entry, Result<Command>& command);
   void update_figures(const State& state);
 
   Guarded<State> state_;

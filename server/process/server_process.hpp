@@ -99,7 +99,7 @@ class ServerProcess {
   TimerId stop_timer_ = {};
   TimerId data_timer_ = {};
   bool was_data_lost_ = false;
-  bool is_clock_behind_ = false;  ///< the time of the log
+  bool is_clock_behind_ = false;  ///< the time of the log is later than the clock
 };
 
 }  // namespace proa::server

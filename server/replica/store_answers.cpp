@@ -21,6 +21,7 @@ Answers answer_some(kv::Store::Reader reader, const std::vector<Read>& batch, Wa
       answers.rest = Answers::Rest::room;
       break;
     }
+    reader.prefetch(batch, answers.replies.size(), &Read::query);
     std::optional<kv::Reply> reply = reader.answer(read.query, now);
     if (!reply) {
       answers.rest = Answers::Rest::expiry;
@@ -40,6 +41,7 @@ std::optional<std::vector<kv::Reply>> answer_all(kv::Store::Reader reader,
   for (const kv::Query& query : queries) {
     // Writes on all servers wait for a read of the leader, so it ends a long one early.
     if (reader.work() + query.keys.size() * kv::kWorkPerKey >= kStepWorkMax) return std::nullopt;
+    reader.prefetch(queries, replies.size());
     std::optional<kv::Reply> reply = reader.answer(query, now, kStepWorkMax);
     if (!reply || reader.work() >= kStepWorkMax) return std::nullopt;
     bytes += kv::encoded_bytes(*reply);
