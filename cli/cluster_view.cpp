@@ -4,6 +4,7 @@
 #include <functional>
 #include <iterator>
 #include <map>
+#include <tuple>
 #include <utility>
 
 #include "server/admin/identity.hpp"
@@ -13,14 +14,14 @@ namespace {
 
 bool is_voter(const MemberView& member) { return member.server.suffrage == Suffrage::voter; }
 
-/// The status with the newest configuration. That of the leader of `term` comes first: a former
-/// leader may have a later one that was never committed.
+/// The status with the newest configuration. That of the leader of `term` comes first, then that of
+/// the log with the latest term: a former leader may have a later index that was never committed.
 const server::ServerStatus& newest(const std::vector<const server::ServerStatus*>& known,
                                    Term term) {
   return **std::ranges::max_element(known, {}, [term](const server::ServerStatus* status) {
     const Status& raft = status->raft;
-    return std::pair{raft.role == Role::leader && raft.term == term,
-                     raft.latest_configuration.index};
+    return std::tuple{raft.role == Role::leader && raft.term == term, raft.last_log.term,
+                      raft.latest_configuration.index};
   });
 }
 

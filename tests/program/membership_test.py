@@ -293,27 +293,31 @@ class Repeated(MembershipTest):
         self.assertIn("no leader confirms", cluster.run("member", "add", address).stderr)
 
     def test_a_change_that_a_former_leader_never_committed_is_not_done(self) -> None:
-        cluster = self.with_a_key()
-        listed = json.loads(cluster.change("member", "list", "--json").stdout)["members"]
+        cluster = self.cluster()
         slow = ("--heartbeat", "1m", "--election", "1m")
-        cluster.close()
-        cluster.start("n1", "--heartbeat", "2s", "--election", "2s").wait_line("ready")
+        cluster.start("n1", "--heartbeat", "2s", "--election", "2s")
         for name in ("n2", "n3"):
-            cluster.start(name, *slow).wait_line("ready")
-        self.assertEqual(self.until_answered(cluster.client("n1"), "SET", "k", "w"), "OK")
+            cluster.start(name, *slow)
+        for name, server in cluster.running.items():
+            server.wait_line("ready")
+            self.assertEqual(self.until_answered(cluster.client(name), "SET", "k", "w"), "OK")
+        listed = json.loads(cluster.change("member", "list", "--json").stdout)["members"]
         for name in ("n2", "n3"):
             cluster.kill(name)
         n3 = next(member["id"] for member in listed if member["name"] == "n3")
         self.assertNotEqual(cluster.run("member", "remove", n3, "--force").returncode, OK)
         cluster.kill("n1")
-        cluster.start("n2").wait_line("ready")
-        cluster.start("n3", *slow).wait_line("ready")
+        for name in ("n2", "n3"):  # each may lack the last write, so each must be able to win
+            cluster.start(name).wait_line("ready")
         self.until_answered(cluster.client("n2"), "SET", "k", "x")
         apart = f"127.0.0.1:{free_ports(1)[0]}"  # where the leader does not look for it
         cluster.start("n1", "--peer-listen", apart, *slow).wait_line("ready")
-        shown = subprocess.run([PROGRAM, "member", "list", "--endpoint", apart],
-                               capture_output=True, text=True, timeout=WAIT, check=True)
-        self.assertIn(n3, shown.stdout)
+        for leader in ("n2", "n3"):  # n1 does not list n3
+            moved = cluster.change("leader", "transfer", leader)
+            self.assertEqual(moved.returncode, OK, moved.stderr)
+            shown = subprocess.run([PROGRAM, "member", "list", "--endpoint", apart],
+                                   capture_output=True, text=True, timeout=WAIT, check=True)
+            self.assertIn(n3, shown.stdout)
 
 
 class Lagging(MembershipTest):
