@@ -25,17 +25,21 @@ PROA, REDIS = "Proa, three servers", "redis-server"  # the bars compare these
 
 @dataclasses.dataclass(frozen=True)
 class Test:
-    """One call of redis-benchmark. `share` is the least share of redis-server's rate."""
+    """One call of redis-benchmark. `share` is the least share of redis-server's rate, if it has a bar."""
 
     name: str
     words: tuple[str, ...]
     requests: int  # less than a second: the speed of the machine changes within seconds
-    share: float
+    share: float | None = None
 
 
+KEYS = 1_000_000
+# Without -r, redis-benchmark uses one key, which stays in the processor's cache.
+FILL = Test("SET, -P 16, many keys", ("-t", "set", "-P", "16", "-r", str(KEYS)), 100_000, 0.5)
 TESTS = (Test("SET", ("-t", "set"), 20_000, 0.85),
          Test("SET, -P 16", ("-t", "set", "-P", "16"), 160_000, 0.5),
          Test("GET", ("-t", "get"), 40_000, 1.0))
+TESTS_OF_MANY_KEYS = (FILL, Test("GET, -P 16, many keys", ("-t", "get", *FILL.words[2:]), 160_000))
 Rates = dict[str, dict[str, list[float]]]  # requests a second, by name of the test and of the server
 
 
@@ -91,6 +95,17 @@ def requests_per_second(port: int, test: Test, requests: int) -> float:
     return float(rows[0]["rps"])
 
 
+def in_turns(servers: list[tuple[str, int]], tests: tuple[Test, ...], rounds: int,
+             share_of_requests: float) -> Rates:
+    rates: Rates = {test.name: {name: [] for name, _ in servers} for test in tests}
+    for number in range(rounds):
+        for test in tests:
+            for name, port in servers if number % 2 else reversed(servers):
+                requests = int(test.requests * share_of_requests)
+                rates[test.name][name].append(requests_per_second(port, test, requests))
+    return rates
+
+
 def measure(program: pathlib.Path, folder: pathlib.Path, rounds: int, share_of_requests: float) -> Rates:
     with contextlib.ExitStack() as running:
         start = running.enter_context
@@ -101,13 +116,10 @@ def measure(program: pathlib.Path, folder: pathlib.Path, rounds: int, share_of_r
                    (REDIS, start(redis_server(folder / "redis"))),
                    ("Proa, one server", start(proa_servers(program, folder / "one", 1))),
                    ("redis-server, two replicas", master)]
-        rates: Rates = {test.name: {name: [] for name, _ in servers} for test in TESTS}
-        for number in range(rounds):
-            for test in TESTS:
-                for name, port in servers if number % 2 else reversed(servers):
-                    requests = int(test.requests * share_of_requests)
-                    rates[test.name][name].append(requests_per_second(port, test, requests))
-    return rates
+        rates = in_turns(servers, TESTS, rounds, share_of_requests)
+        for _, port in servers:
+            requests_per_second(port, FILL, int(FILL.requests * rounds * share_of_requests))
+        return rates | in_turns(servers, TESTS_OF_MANY_KEYS, rounds, share_of_requests)
 
 
 def server_table(rates: Rates) -> str:
@@ -119,7 +131,9 @@ def server_table(rates: Rates) -> str:
 def server_bars(rates: Rates | None) -> list[Bar]:
     """Without rates: the bars that were skipped."""
     bars = []
-    for test in TESTS:
+    for test in TESTS + TESTS_OF_MANY_KEYS:
+        if test.share is None:
+            continue
         figure = None
         if rates:
             of = rates[test.name]

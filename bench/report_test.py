@@ -8,6 +8,7 @@ import sys
 import unittest
 import xml.dom.minidom
 
+import beside_etcd
 import machine
 import plot
 import tables
@@ -63,6 +64,12 @@ class Report(unittest.TestCase):
         (lines,) = machine.peer_table([start(proa, 100) for proa in (900, 100, 500, 400, 700)])
         self.assertEqual(" ".join(lines.splitlines()[2].split()), "| Proa, loop | 5.00 (4.00 to 7.00) |")
         self.assertEqual(machine.peer_table([writes.Start({256: row(1000, 10)}, {}, {})]), [])
+
+    def test_proa_and_etcd_each_count_with_their_faster_connections(self) -> None:
+        runs = {("Proa", beside_etcd.SHARED): [60.0, 90, 80], ("etcd", beside_etcd.SHARED): [1.0, 50, 1],
+                ("Proa", beside_etcd.APART): [10.0, 500, 10], ("etcd", beside_etcd.APART): [10.0, 10, 20]}
+        bars = beside_etcd.etcd_bars(dict.fromkeys(beside_etcd.TESTS, runs))
+        self.assertEqual(bars[0].cells(), ("writes, 16 clients: calls/s / etcd", "6.00", "≥ 10", "MISSED"))
 
     def test_figures_of_a_part_replace_the_older_ones(self) -> None:
         end = "<!-- end of figures -->"

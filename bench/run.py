@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
-"""Measures Proa beside the bare write path, hashicorp/raft and redis-server.
+"""Measures Proa beside the bare write path, hashicorp/raft, redis-server and etcd.
 
     bench/run.py BIN-FOLDER [--quick] [--only PART ...] [--data DIR] [--docs]
                  [--starts 11] [--seconds 2] [--clients 1 16 256 1024] [--proposers loop thread]
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
-tail, server, pauses, start, memory, restores, transfer and failover. Programs that are compared run in turn,
-so that other load affects all of them. --quick takes about a minute. --docs also writes tables, bars and a
-plot to docs/. The second line of options is for writes and machine; --against also measures the programs of
-another build. The exit status is 1 only if a command failed.
+tail, server, etcd, pauses, start, memory, restores, transfer and failover. Programs that are compared run in
+turn, so that other load affects all of them. --quick takes about a minute. --docs also writes tables, bars
+and a plot to docs/. The second line of options is for writes and machine; --against also measures the
+programs of another build. The exit status is 1 only if a command failed.
 """
 
 import argparse
@@ -18,6 +18,7 @@ import pathlib
 import sys
 import tempfile
 
+import beside_etcd
 import core_alone
 import failover
 import loads
@@ -120,6 +121,15 @@ def measure_server(arguments):
              redis_benchmark.server_table(rates)], redis_benchmark.server_bars(rates))
 
 
+def measure_etcd(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    if not (arguments.binaries / "client_load").exists():
+        return [], beside_etcd.etcd_bars(None)
+    with folder_for(arguments, "etcd") as folder:
+        rates = beside_etcd.measure(arguments.binaries, folder, rounds=1 if arguments.quick else 11,
+                                    seconds=0.1 if arguments.quick else 0.5)
+    return [beside_etcd.etcd_table(rates)], beside_etcd.etcd_bars(rates)
+
+
 def measure_pauses(arguments):
     if why := redis_benchmark.missing():
         return [f"Pauses are skipped: {why}"], []
@@ -180,7 +190,7 @@ def measure_failover(arguments):
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
          "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
-         "pauses": measure_pauses, "start": measure_start, "memory": measure_memory,
+         "etcd": measure_etcd, "pauses": measure_pauses, "start": measure_start, "memory": measure_memory,
          "restores": measure_restores, "transfer": measure_transfer, "failover": measure_failover}
 
 

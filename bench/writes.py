@@ -176,6 +176,8 @@ def single_client_bars(starts: Sequence[Start]) -> list[Bar]:
     return [
         Bar("1 client: p50 / bare write path", 1.1,
             median(starts, lambda start: row(start)["p50_us"] / start.floor[1]["p50_us"]), at_most=True),
+        Bar("1 client: leader's CPU µs for a commit", 80,
+            median(starts, lambda start: row(start)["leader_cpu_us_per_commit"]), at_most=True),
         Bar("1 client: leader's context switches for a commit, without those of its syncs", 2,
             median(starts, lambda start: row(start)["leader_switches_per_commit"]
                    - per_sync * row(start)["leader_syncs_per_commit"]), at_most=True),
