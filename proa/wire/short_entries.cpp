@@ -1,6 +1,5 @@
 #include "proa/wire/short_entries.hpp"
 
-#include <array>
 #include <optional>
 
 #include "proa/wire/buffer_writer.hpp"
@@ -66,16 +65,32 @@ bool skip(ByteView& bytes, ByteView expected) {
   return true;
 }
 
+template <class T>
+bool skip_tagged(ByteView& bytes, std::byte tag, std::uint64_t value) {
+  if (bytes.size() <= sizeof(T) || bytes[0] != tag || from_big_endian<T>(&bytes[1]) != value)
+    return false;
+  bytes = bytes.subspan(1 + sizeof(T));
+  return true;
+}
+
+/// As skip(), for the bytes of BufferWriter::number(). Writing them for a comparison would make the
+/// processor wait for its stores.
+bool skip_number(ByteView& bytes, std::uint64_t value) {
+  if (value > 0xffffffff) return skip_tagged<std::uint64_t>(bytes, std::byte{0xcf}, value);
+  if (value > 0xffff) return skip_tagged<std::uint32_t>(bytes, std::byte{0xce}, value);
+  if (value > 0xff) return skip_tagged<std::uint16_t>(bytes, std::byte{0xcd}, value);
+  if (value > 0x7f) return skip_tagged<std::uint8_t>(bytes, std::byte{0xcc}, value);
+  const auto only = static_cast<std::byte>(value);
+  return skip(bytes, {&only, 1});
+}
+
 /// Looks only at the bytes, so that shorten() and expand() find the same parts.
 std::optional<Parts> parts_of(ByteView entry, LogIndex index) {
   if (entry.size() <= kBeforeData) return std::nullopt;
   const ByteView data = string_at(entry.subspan(kBeforeData));
   ByteView rest = entry.subspan(kBeforeData + data.size());
-  std::array<std::byte, number_size(UINT64_MAX)> number = {};
-  BufferWriter out{number.data()};
-  out.number(index.value);
   const bool is_usual = !data.empty() && skip(rest, view_of(kBetweenDataAndIndex)) &&
-                        skip(rest, {number.data(), out.at()}) && rest.size() <= kAfterIndexMax;
+                        skip_number(rest, index.value) && rest.size() <= kAfterIndexMax;
   if (!is_usual) return std::nullopt;
   return Parts{.before_data = entry.first(kBeforeData), .data = data, .after_index = rest};
 }

@@ -89,6 +89,12 @@ TEST(ShortEntries, AnEntryThatDiffersInMoreStaysWhole) {
   }
 }
 
+TEST(ShortEntries, AnIndexInALongerFormStaysWhole) {
+  std::string bytes = on_wire(encode(commands({0x100}, {"a", "b"})));
+  bytes.replace(bytes.find("\xcd\x01\x01"), 1, std::string{"\xce\0\0", 3});
+  EXPECT_EQ(in_log(received(bytes, 2)), bytes);
+}
+
 TEST(ShortEntries, KeepsAFieldOfANewerVersion) {
   std::string bytes;
   for (const NewEntry& entry : commands({1}, {"a", "b", "c"})) {
