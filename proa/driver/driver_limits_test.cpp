@@ -219,5 +219,24 @@ TEST_F(DriverWithASlowDisk, KeepsOnlyTheNewestTermWaiting) {
   EXPECT_EQ(std::ranges::count_if(journal.words, saves), 2) << journal.take();
 }
 
+TEST_F(DriverOfAServer, WritesASmallerRoundOnTheLogLaneWhileWritesAreSlow) {
+  become_leader();
+  const auto uses_lane = [this](std::size_t bytes) {
+    const std::uint64_t before = runtime->counters(Lane::log).lane_tasks;
+    propose(1, std::string(bytes, 'x'));
+    settle();
+    accept_append("b");
+    settle();
+    return runtime->counters(Lane::log).lane_tasks > before;
+  };
+  const std::size_t bytes = RoundSizes{}.large_slow_write_bytes;
+  EXPECT_FALSE(uses_lane(bytes));
+  logs->during_write = [this] { run_for(2 * ReadLoad::kQuickWriteMax); };
+  for (int round = 0; round < 10; ++round)
+    EXPECT_FALSE(uses_lane(bytes / 2));
+  logs->during_write = {};
+  EXPECT_TRUE(uses_lane(bytes));
+}
+
 }  // namespace
 }  // namespace proa::driver

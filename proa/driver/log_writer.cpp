@@ -30,10 +30,6 @@ struct LogWriter::Job {
     return batch.truncate_from || batch.restart_after || !batch.entries.empty();
   }
 
-  bool is_large() const {
-    return leads && batch.entries.encoded_bytes() >= parts->sizes.large_write_bytes;
-  }
-
   /// On the log lane.
   void carry_out() {
     const Instant start = parts->runtime->now();
@@ -96,8 +92,15 @@ void LogWriter::start_next() {
   run(std::move(job));
 }
 
+bool LogWriter::is_large(const Job& job) const {
+  if (!job.leads) return false;
+  const std::size_t bytes = job.batch.entries.encoded_bytes();
+  return bytes >= parts_->sizes.large_write_bytes ||
+         (bytes >= parts_->sizes.large_slow_write_bytes && reads_.writes_are_slow());
+}
+
 void LogWriter::start_if_large() {
-  if (!waiting_.empty() && waiting_.front()->is_large()) start_next();
+  if (!waiting_.empty() && is_large(*waiting_.front())) start_next();
 }
 
 void LogWriter::run(std::shared_ptr<Job> job) {
@@ -106,7 +109,7 @@ void LogWriter::run(std::shared_ptr<Job> job) {
   const std::size_t bytes = job->batch.entries.encoded_bytes();
   if (core::kWriteBytesPerLimit <= bytes) around_.turn.step(core::LargeWriteBegun{bytes});
   const bool is_short =
-      !job->is_large() && !reads_.write_delays_reads(job->begun) && parts_->logs->ready_for(bytes);
+      !is_large(*job) && !reads_.write_delays_reads(job->begun) && parts_->logs->ready_for(bytes);
   Fn<void()> task = lifetime_.task<&LogWriter::finished>(this, std::move(job));
   is_short ? around_.log_lane.post_short(std::move(task)) : around_.log_lane.post(std::move(task));
 }

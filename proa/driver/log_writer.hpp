@@ -62,6 +62,7 @@ class LogWriter {
  private:
   struct Job;
   static bool joins(const Job& earlier, const Job& later);
+  bool is_large(const Job& job) const;
   void run(std::shared_ptr<Job> job);
   void finished(const Job& job);
   void on_truncated(Duration took);

@@ -37,6 +37,7 @@ class ReadLoad {
     if (overlapped_writes_ > 0) --overlapped_writes_;
   }
 
+  bool writes_are_slow() const { return kQuickWriteMax < write_time_; }
   bool write_delays_reads(Instant now) const {
     const Duration on_loop_max = overlapped_writes_ > 0 ? kInstantWriteMax : kQuickWriteMax;
     return now < reads_until_ && on_loop_max < write_time_;

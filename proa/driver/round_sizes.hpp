@@ -16,6 +16,8 @@ struct RoundSizes {
   /// From this size on, another thread writes a leader's entries while the loop sends them. For a
   /// smaller write, waking that thread and sharing the entries with it costs more than it gains.
   std::size_t large_write_bytes = std::size_t{128} << 10;
+  /// The same while writes are slow. The disk then limits the rate, so it should begin early.
+  std::size_t large_slow_write_bytes = std::size_t{32} << 10;
 };
 
 }  // namespace proa::driver

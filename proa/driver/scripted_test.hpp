@@ -163,6 +163,7 @@ class ScriptedLog final : public LogStore {
       journal_.add("write" + to_string(batch.entries.first_index()) + ".." +
                    to_string(batch.entries.last_index()));
     }
+    if (during_write) during_write();
     return store_.write(batch);
   }
   Result<void> truncate_prefix(LogIndex last) override {
@@ -189,6 +190,7 @@ class ScriptedLog final : public LogStore {
   std::size_t prepared = 0;
   std::size_t to_prepare = 0;  ///< calls of prepare() until everything is ready
   LogIndex readable_from = {};
+  Fn<void()> during_write = {};
 
  private:
   Journal& journal_;
