@@ -246,6 +246,7 @@ class Consensus {
     SnapshotMeta snapshot = {};
   };
   void on(Instant now, const SnapshotTaken& taken);
+  void on(Instant now, const LogFilled& filled);
   void on(Instant now, const Received<InstallSnapshotRequest>& received);
   void on(Instant now, const SnapshotInstalled& installed);
   void on(Instant now, const Replied<InstallSnapshotReply>& replied);

@@ -182,6 +182,11 @@ struct SnapshotTaken {
   LogIndex too_old = {};
 };
 
+/// The log has no space for more commands.
+struct LogFilled {
+  LogIndex too_old = {};  ///< as in SnapshotTaken
+};
+
 /// The result of Effects::install: the snapshot is stored and the state machine restored, or an
 /// error.
 struct SnapshotInstalled {
@@ -222,7 +227,7 @@ using Input = std::variant<
     Received<RequestVoteRequest>, Received<RequestPreVoteRequest>, Received<AppendEntriesInfo>,
     Received<TimeoutNowRequest>, Received<InstallSnapshotRequest>, Replied<RequestVoteReply>,
     Replied<RequestPreVoteReply>, Replied<AppendEntriesReply>, Replied<TimeoutNowReply>,
-    Replied<InstallSnapshotReply>, SnapshotTaken, SnapshotInstalled, RestoreRequested,
+    Replied<InstallSnapshotReply>, SnapshotTaken, LogFilled, SnapshotInstalled, RestoreRequested,
     RestoreStored, RestoreEnded, BootstrapRequested, CommitAwaited>;
 
 }  // namespace proa::core

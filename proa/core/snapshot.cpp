@@ -17,6 +17,10 @@ void Consensus::on(Instant, const SnapshotTaken& taken) {
   compact(taken.too_old, earlier);
 }
 
+/// A stop or a follower that lagged may have prevented the compaction after the newest snapshot.
+/// Without new commands no further snapshot would make up for it.
+void Consensus::on(Instant, const LogFilled& filled) { compact(filled.too_old); }
+
 /// Removes the entries that the snapshot covers, except the last trailing_logs: a follower that is
 /// a little behind then needs no snapshot. A follower that gets a snapshot also needs the entries
 /// after it, or the next snapshot would follow. So does a follower that takes entries and has all

@@ -40,6 +40,8 @@ struct DriverOfAServer : ::testing::Test {
     std::size_t inbox_bytes_max = Config{}.inbox_bytes_max;
     Duration leader_wait = Config{}.leader_wait;
     std::shared_ptr<LeaderLink> leader_link = {};
+    std::optional<SnapshotMeta> snapshot = {};
+    bool disk_is_full = false;
   };
   DriverOfAServer() : DriverOfAServer(Setting{}) {}
   explicit DriverOfAServer(Setting setting) {
@@ -72,6 +74,8 @@ struct DriverOfAServer : ::testing::Test {
     core::StoredState restored;
     restored.hard_state.term = {1};
     restored.log = *logs->open();
+    restored.snapshot = setting.snapshot;
+    logs->disk_is_full = setting.disk_is_full;
     Config config;
     config.local_id = {"a"};
     config.append_entries_max = 4;

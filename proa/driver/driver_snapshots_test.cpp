@@ -117,6 +117,32 @@ TEST_F(DriverSnapshots, AreNotDueAgainForTheEntriesOfTheOneBeingWritten) {
   EXPECT_EQ(listener->view.snapshot.index, LogIndex{22});
 }
 
+TEST_F(DriverSnapshots, NeedNotBeNewForTheCompactionOfAFullLog) {
+  become_leader();
+  keep_behind_a_snapshot(100);
+  commit_and_take_snapshot();
+  ReloadableConfig config;
+  config.trailing_logs = 1;
+  config.snapshot_interval = 10ms;
+  reload(config);
+  run_for(30ms);
+  EXPECT_EQ(logs->open()->log.entries.first, LogIndex{1});
+  logs->disk_is_full = true;
+  run_for(30ms);
+  EXPECT_EQ(logs->open()->log.entries.first, LogIndex{3});
+  EXPECT_EQ(stored(), 1U);
+}
+
+struct DriverWithAFullLog : DriverOfAServer {
+  DriverWithAFullLog()
+      : DriverOfAServer({.snapshot = SnapshotMeta{.last = {{1}, {1}}}, .disk_is_full = true}) {}
+};
+
+TEST_F(DriverWithAFullLog, CompactsItAtTheStart) {
+  settle();
+  EXPECT_EQ(logs->open()->log.entries.first, LogIndex{2});
+}
+
 TEST_F(DriverSnapshots, FreeSegmentsThatArePreparedInSteps) {
   become_leader();
   commit_one();

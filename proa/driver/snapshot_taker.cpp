@@ -69,7 +69,13 @@ SnapshotTaker::SnapshotTaker(SnapshotTakerParts parts, Surroundings around,
       timer_(parts_.runtime, [this] {
         arm();
         check_log_size();
+        compact_if_full();
       }) {}
+
+void SnapshotTaker::start() {
+  arm();
+  compact_if_full();
+}
 
 /// A longer interval applies from the next check on.
 void SnapshotTaker::reload(const ReloadableConfig& config) {
@@ -109,6 +115,10 @@ void SnapshotTaker::check_log_size() {
   const SnapshotPoint point = current_point_();
   const IndexRange added{.first = next(point.newest.index), .last = point.last_log};
   if (added.size() >= config_.snapshot_threshold || is_too_heavy(point)) become_due();
+}
+
+void SnapshotTaker::compact_if_full() {
+  if (parts_.logs->is_full()) around_.turn.step(core::LogFilled{.too_old = too_old()});
 }
 
 void SnapshotTaker::become_due() {

@@ -56,7 +56,7 @@ class SnapshotTaker {
   SnapshotTaker(SnapshotTakerParts parts, Surroundings around, const ReloadableConfig& config,
                 Fn<SnapshotPoint()> current_point);
 
-  void start() { arm(); }
+  void start();
   void reload(const ReloadableConfig& config);
   /// Errors: nothing_new_to_snapshot, busy, those of Fsm::snapshot and Snapshot::write_to.
   void take(Promise<SnapshotMeta> promise);
@@ -79,6 +79,7 @@ class SnapshotTaker {
   struct Job;
   void arm();
   void check_log_size();
+  void compact_if_full();
   std::uint64_t log_bytes_max() const;
   LogIndex too_old() const;
   bool is_too_heavy(const SnapshotPoint& point) const;
