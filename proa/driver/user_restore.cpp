@@ -37,7 +37,7 @@ void UserRestore::start(RestoreCall call) {
 
 void UserRestore::copy(const core::RestoreOrder& order) {
   running_->copier->start(
-      {.last = order.last, .configuration = order.configuration},
+      {.last = order.last, .configuration = order.configuration, .size = running_->bytes},
       lifetime_.guard([this, order](const Result<void>& copied) { on_copied(order, copied); }));
 }
 

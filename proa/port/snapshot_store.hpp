@@ -37,8 +37,8 @@ class SnapshotStore {
  public:
   virtual ~SnapshotStore() = default;
   virtual Result<void> open() = 0;  ///< removes unfinished snapshots
-  /// Ignores `meta.id` and `meta.size`: the store chooses the id and counts the bytes written.
-  /// Keeps all other fields.
+  /// The store chooses the id and counts the bytes written; `meta.size` is only the expected size,
+  /// or 0. Keeps all other fields.
   virtual Result<std::unique_ptr<SnapshotSink>> create(const SnapshotMeta& meta) = 0;
   /// Newest first: by term, then by index, then by the order of their creation.
   virtual Result<std::vector<SnapshotMeta>> list() const = 0;

@@ -5,12 +5,25 @@
 #include <sys/uio.h>
 
 #include <cerrno>
+#include <csignal>
 #include <utility>
 
 #include "proa/runtime/detail/gather.hpp"
 #include "proa/runtime/detail/system_error.hpp"
 
 namespace proa::detail {
+namespace {
+
+constexpr off_t kFreeStepBytes = off_t{1} << 20;
+
+/// Linux grants a write lease only if no process has opened the file besides `fd`. An open during
+/// the lease sends a signal: SIGIO would end this process, SIGURG does not.
+bool is_only_descriptor(const UniqueFd& fd) {
+  return ::fcntl(fd.get(), F_SETSIG, SIGURG) == 0 && ::fcntl(fd.get(), F_SETLEASE, F_WRLCK) == 0 &&
+         ::fcntl(fd.get(), F_SETLEASE, F_UNLCK) == 0;
+}
+
+}  // namespace
 
 Result<std::size_t> PosixFile::read_at(std::uint64_t offset, std::span<std::byte> buffer) const {
   std::size_t done = 0;
@@ -81,6 +94,15 @@ Result<std::uint64_t> PosixFile::size() const {
   struct stat facts = {};
   if (::fstat(fd_.get(), &facts) != 0) return file_failure("read the size of", path_, errno);
   return static_cast<std::uint64_t>(facts.st_size);
+}
+
+void PosixFile::free_if_removed() {
+  direct_.release();
+  struct stat facts = {};
+  if (::fstat(fd_.get(), &facts) != 0 || facts.st_nlink > 0 || !is_only_descriptor(fd_)) return;
+  for (off_t steps = (facts.st_size - 1) / kFreeStepBytes; steps > 0; --steps) {
+    if (!truncate(static_cast<std::uint64_t>(steps * kFreeStepBytes))) return;
+  }
 }
 
 }  // namespace proa::detail

@@ -134,6 +134,16 @@ Failure locked(const std::string& path, const UniqueFd& fd) {
                   "; stop it, or give this server another directory. Do not remove the file");
 }
 
+Result<void> take_lock(const UniqueFd& fd, const std::string& path, int kind) {
+  while (::flock(fd.get(), kind | LOCK_NB) != 0) {
+    const int why = errno;
+    if (why == EINTR) continue;
+    if (why != EWOULDBLOCK) return file_failure("lock", path, why);
+    return locked(path, fd);
+  }
+  return {};
+}
+
 Result<std::size_t> number_in(const std::string& path) {
   const UniqueFd fd = open_fd(path, O_RDONLY);
   if (!fd.valid()) return file_failure("open", path, errno);
@@ -237,12 +247,7 @@ Result<void> PosixFileSystem::sync_directory(const std::string& path) {
 Result<std::unique_ptr<FileLock>> PosixFileSystem::lock(const std::string& path) {
   UniqueFd fd = open_fd(path, O_RDWR | O_CREAT);
   if (!fd.valid()) return file_failure("create", path, errno);
-  while (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
-    const int why = errno;
-    if (why == EINTR) continue;
-    if (why != EWOULDBLOCK) return file_failure("lock", path, why);
-    return locked(path, fd);
-  }
+  PROA_TRY(take_lock(fd, path, LOCK_EX));
   const std::string holder = std::to_string(::getpid()) + "\n" + own_place() + "\n";
   const bool failed =
       ::ftruncate(fd.get(), 0) != 0 || ::pwrite(fd.get(), holder.data(), holder.size(), 0) < 0;
@@ -251,17 +256,20 @@ Result<std::unique_ptr<FileLock>> PosixFileSystem::lock(const std::string& path)
   return std::make_unique<PosixFileLock>(std::move(fd));
 }
 
+Result<std::unique_ptr<FileLock>> PosixFileSystem::lock_existing(const std::string& path) {
+  UniqueFd fd = open_fd(path, O_RDONLY);
+  if (!fd.valid()) return file_failure("open", path, errno);
+  Result<void> taken = take_lock(fd, path, LOCK_EX);
+  if (taken) return std::make_unique<PosixFileLock>(std::move(fd));
+  if (taken.error().code == Errc::busy) return fail(std::move(taken).error());
+  return std::unique_ptr<FileLock>{};  // NFS locks only files that are open for writing
+}
+
 Result<void> PosixFileSystem::check_unlocked(const std::string& path) {
   const UniqueFd fd = open_fd(path, O_RDONLY);
   if (!fd.valid() && errno == ENOENT) return {};
   if (!fd.valid()) return file_failure("open", path, errno);
-  while (::flock(fd.get(), LOCK_SH | LOCK_NB) != 0) {
-    const int why = errno;
-    if (why == EINTR) continue;
-    if (why != EWOULDBLOCK) return file_failure("lock", path, why);
-    return locked(path, fd);
-  }
-  return {};
+  return take_lock(fd, path, LOCK_SH);
 }
 
 void PosixFileSystem::overwrite_in_place(const std::string& directory) {

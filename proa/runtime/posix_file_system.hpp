@@ -22,6 +22,7 @@ class PosixFileSystem : public FileSystem {
   Result<void> remove(const std::string& path) override;
   Result<void> sync_directory(const std::string& path) override;
   Result<std::unique_ptr<FileLock>> lock(const std::string& path) override;
+  Result<std::unique_ptr<FileLock>> lock_existing(const std::string& path) override;
   Result<void> check_unlocked(const std::string& path) override;
   void overwrite_in_place(const std::string& directory) override;
   std::size_t block_bytes(const std::string& path) override;

@@ -45,6 +45,9 @@ class BufferedFileSystem final : public FileSystem {
   Result<std::unique_ptr<FileLock>> lock(const std::string& path) override {
     return below_->lock(path);
   }
+  Result<std::unique_ptr<FileLock>> lock_existing(const std::string& path) override {
+    return below_->lock_existing(path);
+  }
   Result<void> check_unlocked(const std::string& path) override {
     return below_->check_unlocked(path);
   }

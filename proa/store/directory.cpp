@@ -44,4 +44,11 @@ Result<void> read_padded(const File& file, std::uint64_t offset, std::span<std::
   return {};
 }
 
+Result<void> remove_large_file(FileSystem& files, const std::string& path) {
+  const auto file = files.open(path, OpenMode::write);  // after an error it is freed at once
+  PROA_TRY(files.remove(path));
+  if (file) (*file)->free_if_removed();
+  return {};
+}
+
 }  // namespace proa::store

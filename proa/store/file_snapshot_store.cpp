@@ -16,8 +16,11 @@ constexpr const char* kMetaName = "meta.json";
 constexpr const char* kStateName = "state.bin";
 constexpr std::uint64_t kMetaBytesMax = std::uint64_t{64} << 20;
 constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
-/// The sink waits for each write. With smaller ones a disk stays far below its rate.
-constexpr std::size_t kWriteBytes = std::size_t{1} << 20;
+/// The log is written during a snapshot, and may wait at the disk for each write of the sink.
+constexpr std::size_t kWriteBytes = std::size_t{256} << 10;
+/// A state of known size is a copy from a leader or a backup. The log waits for all of it, and
+/// larger writes end sooner.
+constexpr std::size_t kCopyWriteBytes = std::size_t{1} << 20;
 
 bool is_unfinished(const std::string& name) { return name.ends_with(kUnfinished); }
 
@@ -121,7 +124,9 @@ class FileSnapshotStore::Folder {
       return entry.name == kMetaName || entry.name == kStateName;
     };
     for (const DirectoryEntry& entry : entries) {
-      if (is_ours(entry)) PROA_TRY(files_->remove(store::join(path(name), entry.name)));
+      const std::string file = store::join(path(name), entry.name);
+      if (entry.name == kMetaName) PROA_TRY(files_->remove(file));
+      if (entry.name == kStateName) PROA_TRY(store::remove_large_file(*files_, file));
     }
     return std::ranges::all_of(entries, is_ours) ? files_->remove(path(name)) : Result<void>{};
   }
@@ -203,8 +208,8 @@ class FileSnapshotStore::Folder {
 /// snapshot's own directory before the rename.
 class FileSnapshotStore::Sink final : public SnapshotSink {
  public:
-  Sink(std::shared_ptr<Folder> folder, SnapshotMeta meta)
-      : folder_(std::move(folder)), file_{.meta = std::move(meta)} {
+  Sink(std::shared_ptr<Folder> folder, SnapshotMeta meta, std::size_t write_bytes)
+      : folder_(std::move(folder)), file_{.meta = std::move(meta)}, write_bytes_(write_bytes) {
     unfinished_ = file_.meta.id + std::string(kUnfinished);
   }
   ~Sink() override { (void)cancel(); }  // the next open removes the rest
@@ -214,7 +219,7 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
     PROA_TRY(folder_->write_meta(unfinished_, file_));
     const std::string path = store::join(folder_->path(unfinished_), kStateName);
     PROA_TRY(state_, folder_->files().open(path, OpenMode::create_new));
-    buffer_.reserve(kWriteBytes);
+    buffer_.reserve(write_bytes_);
     return {};
   }
 
@@ -222,10 +227,10 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
     PROA_ASSERT(state_ != nullptr);
     crc_ = crc64(bytes, crc_);
     while (!bytes.empty()) {
-      const ByteView piece = bytes.first(std::min(bytes.size(), kWriteBytes - buffer_.size()));
+      const ByteView piece = bytes.first(std::min(bytes.size(), write_bytes_ - buffer_.size()));
       buffer_.insert(buffer_.end(), piece.begin(), piece.end());
       bytes = bytes.subspan(piece.size());
-      if (buffer_.size() == kWriteBytes) PROA_TRY(flush());
+      if (buffer_.size() == write_bytes_) PROA_TRY(flush());
     }
     return {};
   }
@@ -287,6 +292,7 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
 
   std::shared_ptr<Folder> folder_;
   store::MetaFile file_;
+  std::size_t write_bytes_;
   std::string unfinished_;
   std::unique_ptr<File> state_;
   std::vector<std::byte> buffer_;
@@ -338,7 +344,8 @@ Result<std::unique_ptr<SnapshotSink>> FileSnapshotStore::create(const SnapshotMe
     PROA_TRY(const bool unfinished, folder_->files().exists(path + std::string(kUnfinished)));
     taken = finished || unfinished;
   }
-  auto sink = std::make_unique<Sink>(folder_, std::move(named));
+  auto sink = std::make_unique<Sink>(folder_, std::move(named),
+                                     meta.size > 0 ? kCopyWriteBytes : kWriteBytes);
   PROA_TRY(sink->begin());
   return std::unique_ptr<SnapshotSink>(std::move(sink));
 }

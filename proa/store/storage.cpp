@@ -97,6 +97,19 @@ Result<void> mark(FileSystem& files, const std::string& directory) {
   return files.sync_directory(directory);
 }
 
+/// An operator may take the lock file for a stale one and remove it, so the marker is locked too.
+Result<std::shared_ptr<FileLock>> lock_and_mark(FileSystem& files, const std::string& directory) {
+  struct Locks final : FileLock {
+    std::unique_ptr<FileLock> of_lock_file = {};
+    std::unique_ptr<FileLock> of_marker = {};
+  };
+  auto locks = std::make_shared<Locks>();
+  PROA_TRY(locks->of_lock_file, files.lock(store::join(directory, kLockName)));
+  PROA_TRY(mark(files, directory));
+  PROA_TRY(locks->of_marker, files.lock_existing(store::join(directory, kMarkerName)));
+  return locks;
+}
+
 Failure in_use(const std::string& directory, Error why) {
   if (why.code != Errc::busy) return fail(std::move(why));
   return refused(Errc::busy, "the data directory " + directory +
@@ -116,9 +129,8 @@ Result<Storage> open_storage(const std::shared_ptr<FileSystem>& files, const std
                              StorageOptions options) {
   PROA_TRY(refuse_other_files(*files, directory));
   PROA_TRY(store::make_durable_directory(*files, directory));
-  auto locked = files->lock(store::join(directory, kLockName));
+  auto locked = lock_and_mark(*files, directory);
   if (!locked) return in_use(directory, std::move(locked).error());
-  PROA_TRY(mark(*files, directory));
 
   const std::shared_ptr<FileLock> lock = std::move(*locked);
   return Storage{
@@ -135,8 +147,10 @@ Result<Storage> open_storage(const std::shared_ptr<FileSystem>& files, const std
 Result<StoredState> inspect_storage(const std::shared_ptr<FileSystem>& files,
                                     const std::string& directory) {
   PROA_TRY(refuse_other_files(*files, directory));
-  if (auto unlocked = files->check_unlocked(store::join(directory, kLockName)); !unlocked)
-    return in_use(directory, std::move(unlocked).error());
+  for (const char* name : {kLockName, kMarkerName}) {
+    if (auto unlocked = files->check_unlocked(store::join(directory, name)); !unlocked)
+      return in_use(directory, std::move(unlocked).error());
+  }
 
   StoredState state;
   PROA_TRY(const bool has_snapshots, files->exists(store::join(directory, "snapshots")));

@@ -124,7 +124,7 @@ Result<void> SpareSegments::keep_at_most(std::size_t ready_max) {
     return spare;
   };
   while (const auto surplus = shared_.with(take_surplus))
-    PROA_TRY(files_.remove(join(directory_, surplus->name)));
+    PROA_TRY(remove_large_file(files_, join(directory_, surplus->name)));
   return {};
 }
 
@@ -133,6 +133,7 @@ Result<bool> SpareSegments::recycle(const Segment& segment, std::size_t ready_ma
   if (ready() >= ready_max || segment.header.data_bytes != data_bytes_) {
     PROA_TRY(files_.remove(path));
     PROA_TRY(files_.sync_directory(directory_));
+    segment.file->free_if_removed();
     return false;
   }
   // The rename must be durable before the contents change.

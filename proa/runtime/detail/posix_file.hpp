@@ -22,6 +22,7 @@ class PosixFile : public File {
   Result<bool> reserve(std::uint64_t size) override;
   Result<std::uint64_t> size() const override;
   const std::string& path() const override { return path_; }
+  void free_if_removed() override;
 
  private:
   Result<void> write_through_cache(std::uint64_t offset, std::span<const ByteView> pieces);

@@ -17,4 +17,8 @@ Result<void> make_durable_directory(FileSystem& files, const std::string& path);
 /// Fills the whole buffer; beyond the end of the file with zeros.
 Result<void> read_padded(const File& file, std::uint64_t offset, std::span<std::byte> buffer);
 
+/// Removes a file without a long pause of the disk. Until its directory is synced, a crash may
+/// bring back a part of it.
+Result<void> remove_large_file(FileSystem& files, const std::string& path);
+
 }  // namespace proa::store

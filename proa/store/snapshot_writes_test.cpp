@@ -1,0 +1,40 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "proa/store/file_snapshot_store.hpp"
+#include "proa/testing/sim/sim_file_system.hpp"
+
+namespace proa {
+namespace {
+
+using ::testing::ElementsAre;
+
+constexpr std::size_t kStateBytes = std::size_t{1025} << 10;
+
+std::vector<std::uint64_t> kibibytes_of_writes(const SnapshotMeta& meta) {
+  std::vector<std::uint64_t> writes;
+  const auto files = std::make_shared<testing::SimFileSystem>(
+      std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1));
+  files->set_on_change([&](const testing::DiskOperation& change) {
+    if (change.path.ends_with("state.bin") && change.bytes > 0)
+      writes.push_back(change.bytes >> 10);
+  });
+  FileSnapshotStore store{files, "/data", {}};
+  EXPECT_TRUE(store.open());
+  const auto sink = store.create(meta).value();
+  EXPECT_TRUE(sink->write(view_of(std::string(kStateBytes, 'x'))));
+  EXPECT_TRUE(sink->close());
+  EXPECT_EQ(store.open(sink->id()).value().meta.size, kStateBytes);
+  return writes;
+}
+
+TEST(SnapshotWrites, AreSmallForANewStateAndLargeForACopy) {
+  EXPECT_THAT(kibibytes_of_writes({}), ElementsAre(256, 256, 256, 256, 1));
+  EXPECT_THAT(kibibytes_of_writes({.size = kStateBytes}), ElementsAre(1024, 1));
+}
+
+}  // namespace
+}  // namespace proa
