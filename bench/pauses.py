@@ -33,14 +33,14 @@ def under_load(port: int) -> Iterator[None]:
             load.kill()
 
 
-def longest_wait(port: int, step: Callable[[], object]) -> float:
-    """Of a client that sends one GET after another until the step has ended."""
+def longest_wait(port: int, step: Callable[[], object], command: tuple[str, ...] = ("GET", "probe")) -> float:
+    """Of a client that repeats the command until the step has ended."""
     longest = 0.0
-    with contextlib.closing(Client(port)) as reader, ThreadPoolExecutor(1) as other_thread:
+    with contextlib.closing(Client(port)) as client, ThreadPoolExecutor(1) as other_thread:
         running = other_thread.submit(step)
         while not running.done():
             began = time.monotonic()
-            reader("GET", "probe")
+            client(*command)
             longest = max(longest, time.monotonic() - began)
         running.result()
     return 1000 * longest

@@ -21,6 +21,7 @@ import tempfile
 import beside_etcd
 import core_alone
 import failover
+import large_snapshot
 import loads
 import long_log
 import machine
@@ -136,8 +137,11 @@ def measure_pauses(arguments):
     keys = 50_000 if arguments.quick else 3_000_000
     with folder_for(arguments, "pauses") as folder:
         waits = pauses.measure(arguments.binaries / "proa", folder, keys, 0.2 if arguments.quick else 3)
+    with folder_for(arguments, "pauses of a large snapshot") as folder:
+        large = large_snapshot.measure(arguments.binaries / "proa", folder, 8 if arguments.quick else 1024,
+                                       rounds=1 if arguments.quick else 5)
     return [f"With {keys:,} keys that expire, while 50 clients write with `-P 16`:",
-            pauses.pauses_table(waits)], []
+            pauses.pauses_table(waits), large], []
 
 
 def measure_start(arguments):

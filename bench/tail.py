@@ -12,7 +12,7 @@ COLUMNS = ("Load", "Commits/s", "p50 µs", "p99 µs", "p99.9 µs", "p99.9 / p50"
 CLIENTS = 256  # whose rate is the full load
 SHARE = 0.7  # of that rate
 QUIET, DISTURBED = "fixed rate", "with snapshots and a slow follower"
-BARE = f"{writes.BARE}, {CLIENTS} clients"
+BARE_CLIENTS = (64, CLIENTS)  # the rounds at the fixed rate are smaller than those of the full load
 LOG_BYTES_PER_STATE_BYTE = 4  # as `proa serve` takes its snapshots
 FOLLOWER_PAUSE = 0.05  # of each turn
 
@@ -45,7 +45,8 @@ def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float, compac
         DISTURBED: [*paced, "--data", str(folder / "disturbed"),
                     "--state-bytes", str(compact_bytes // LOG_BYTES_PER_STATE_BYTE),
                     "--follower-pause", str(FOLLOWER_PAUSE * seconds)],
-        BARE: [*writes.bare(binaries, folder, load(CLIENTS)), "--turns", "yes"],
+        **{f"{writes.BARE}, {count} clients": [*writes.bare(binaries, folder, load(count)), "--turns", "yes"]
+           for count in BARE_CLIENTS},
     }, turns, seed=1)
     return ([table(COLUMNS, [cells(name, of) for name, of in rows.items()])],
             [Bar(f"{DISTURBED}: p99.9 / p50", 5, spread(rows[DISTURBED]) if compact_bytes else None,
