@@ -10,7 +10,7 @@ namespace proa {
 
 /// Opens the three stores of a server in a directory on this machine's disk, which is created if
 /// needed and locked for this process. Errors: those of the other open_storage; after an error the
-/// directory is unchanged. Blocking.
+/// stored data is unchanged. Blocking.
 Result<Storage> open_storage(const std::string& directory);
 
 /// Reads the file at `path` as parse_peers_json does. Blocking. Errors: invalid_config, io_error.

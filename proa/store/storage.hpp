@@ -25,7 +25,7 @@ struct Storage {
 };
 
 /// Locks the directory for this process and creates it if it is missing. Raft::create opens the
-/// stores. Errors, none of which changes the directory: busy, another process uses it;
+/// stores. Errors, none of which changes stored data: busy, another process uses it;
 /// invalid_config, it holds other files; unsupported_protocol, a newer version wrote it; corrupt;
 /// io_error. Blocking.
 Result<Storage> open_storage(const std::shared_ptr<FileSystem>& files, const std::string& directory,
