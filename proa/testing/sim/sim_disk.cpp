@@ -16,6 +16,7 @@ std::shared_ptr<SimInode> copy_of(
     if (original == inode) return copy;
   }
   copies.emplace_back(inode, std::make_shared<SimInode>(*inode));
+  copies.back().second->open.reset();
   return copies.back().second;
 }
 

@@ -33,7 +33,8 @@ struct SimInode {
   /// Earlier contents of dirty sectors, see SimDiskOptions::keep_versions.
   std::vector<Version> versions = {};
 
-  bool pages_lost = false;  ///< by a failed sync: they are clean, but not on the medium
+  bool pages_lost = false;              ///< by a failed sync: they are clean, but not on the medium
+  std::weak_ptr<const void> open = {};  ///< has one owner for each SimFile of this inode
 
   bool clean() const { return dirty.empty() && cache.size() == medium_size && !pages_lost; }
   void mark_clean() {

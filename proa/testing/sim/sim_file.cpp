@@ -21,6 +21,14 @@ std::uint64_t total_bytes(std::span<const ByteView> pieces) {
 
 }  // namespace
 
+SimFile::SimFile(SimFileSystem& system, std::string path, std::shared_ptr<SimInode> inode)
+    : system_(system),
+      path_(std::move(path)),
+      inode_(std::move(inode)),
+      open_(inode_->open.lock()) {
+  if (open_ == nullptr) inode_->open = open_ = std::make_shared<bool>();
+}
+
 Result<std::size_t> SimFile::read_at(std::uint64_t offset, std::span<std::byte> buffer) const {
   PROA_TRY(system_.alive("read", path_));
   if (system_.disk_->fails_now(DiskFault::Kind::read_error)) {
@@ -158,6 +166,15 @@ Result<void> SimFile::truncate(std::uint64_t size) {
 Result<std::uint64_t> SimFile::size() const {
   PROA_TRY(system_.alive("look at", path_));
   return inode_->cache.size();
+}
+
+/// Halves the file. That is not counted as an operation, since no caller learns of a fault in it.
+void SimFile::free_if_removed() {
+  bool is_needed = system_.crashed() || open_.use_count() > 1;
+  system_.disk_->for_each_file([&](const std::string&, const SimInode& named) {
+    is_needed = is_needed || &named == inode_.get();
+  });
+  if (!is_needed) inode_->cache.resize(inode_->cache.size() / 2);
 }
 
 SimFileLock::~SimFileLock() {

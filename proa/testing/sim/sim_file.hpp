@@ -10,8 +10,7 @@ namespace proa::testing {
 /// An open file of a SimFileSystem. The file system must outlive it.
 class SimFile final : public File {
  public:
-  SimFile(SimFileSystem& system, std::string path, std::shared_ptr<SimInode> inode)
-      : system_(system), path_(std::move(path)), inode_(std::move(inode)) {}
+  SimFile(SimFileSystem& system, std::string path, std::shared_ptr<SimInode> inode);
 
   using File::write_at;
   Result<std::size_t> read_at(std::uint64_t offset, std::span<std::byte> buffer) const override;
@@ -21,6 +20,7 @@ class SimFile final : public File {
   Result<bool> reserve(std::uint64_t size) override;
   Result<std::uint64_t> size() const override;
   const std::string& path() const override { return path_; }
+  void free_if_removed() override;
 
  private:
   Result<void> check_space(const char* what, std::uint64_t end) const;
@@ -33,6 +33,7 @@ class SimFile final : public File {
   SimFileSystem& system_;
   std::string path_;
   std::shared_ptr<SimInode> inode_;
+  std::shared_ptr<const void> open_;  ///< see SimInode::open
 };
 
 /// A lock on a path, held by one mount.

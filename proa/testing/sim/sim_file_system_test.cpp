@@ -311,5 +311,38 @@ TEST(SimFileSystem, ChargesASyncItsDrawnCostAndItsStall) {
   EXPECT_LT(files.take_cost(), 1s);
 }
 
+TEST(SimDisk, FreesAFileOnlyIfItIsRemovedAndNotOpenElsewhere) {
+  SimFileSystem files{disk_with("/a", "12345678")};
+  const auto file = files.open("/a", OpenMode::write).value();
+  file->free_if_removed();
+  EXPECT_EQ(file->size().value(), 8U);
+  auto other = files.open("/a", OpenMode::read).value();
+  ASSERT_TRUE(files.remove("/a"));
+  file->free_if_removed();
+  EXPECT_EQ(file->size().value(), 8U);
+  other.reset();
+  file->free_if_removed();
+  EXPECT_EQ(file->size().value(), 4U);
+}
+
+TEST(SimDisk, MayBringAFreedFileBackShorterAfterAPowerCut) {
+  std::set<std::string> fates;
+  for (std::uint64_t seed = 0; seed < kFates; ++seed) {
+    const auto disk = disk_with("/a", "12345678", seed);
+    {
+      SimFileSystem files{disk};
+      const auto file = files.open("/a", OpenMode::write).value();
+      ASSERT_TRUE(files.remove("/a"));
+      file->free_if_removed();
+    }
+    disk->cut_power();
+    SimFileSystem files{disk};
+    fates.insert(content_of(files, "/a"));
+  }
+  EXPECT_TRUE(fates.contains("(missing)"));
+  EXPECT_TRUE(fates.contains("1234"));
+  EXPECT_TRUE(fates.contains("12345678"));
+}
+
 }  // namespace
 }  // namespace proa::testing
