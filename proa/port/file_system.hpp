@@ -12,8 +12,8 @@
 namespace proa {
 
 /// An open file. Writes are durable once sync() has returned. Blocking. Threads: one at a time,
-/// except read_at, which may run beside other calls. Errors: io_error with path, operation and the
-/// system's reason.
+/// except read_at and drop_from_cache, which may run beside other calls. Errors: io_error with
+/// path, operation and the system's reason.
 class File {
  public:
   virtual ~File() = default;  ///< closes without a sync
@@ -37,6 +37,9 @@ class File {
   /// a large file. Without effect if the file has another name or is open elsewhere. The close
   /// frees what is left. If the removal is not durable, a crash may bring back a shorter file.
   virtual void free_if_removed() {}
+  /// Advises that these durable bytes will not be read again soon, so they may leave the page
+  /// cache.
+  virtual void drop_from_cache(std::uint64_t /*offset*/, std::uint64_t /*bytes*/) const {}
 };
 
 /// A lock that is held until the object is destroyed or the process ends.

@@ -105,4 +105,10 @@ void PosixFile::free_if_removed() {
   }
 }
 
+void PosixFile::drop_from_cache(std::uint64_t offset, std::uint64_t bytes) const {
+  if (bytes == 0) return;  // would mean the rest of the file
+  (void)::posix_fadvise(fd_.get(), static_cast<off_t>(offset), static_cast<off_t>(bytes),
+                        POSIX_FADV_DONTNEED);  // only advice
+}
+
 }  // namespace proa::detail

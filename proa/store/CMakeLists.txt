@@ -20,7 +20,7 @@ proa_library(store
           wal_records.cpp wal_recovery.cpp wal_segment.cpp wal_spares.cpp wal_writer.cpp
   TESTS   buffered_file_system_test.cpp file_snapshot_store_test.cpp file_stable_store_test.cpp log_outline_test.cpp
           memory_stores_test.cpp peers_json_test.cpp snapshot_writes_test.cpp storage_test.cpp wal_damage_test.cpp
-          wal_format_test.cpp wal_full_disk_test.cpp wal_interrupted_read_test.cpp
+          wal_format_test.cpp wal_full_disk_test.cpp wal_read_test.cpp
           wal_lost_segment_test.cpp wal_misplaced_batch_test.cpp wal_sizes_test.cpp wal_test.cpp
   TEST_DEPS testing
   LINK    Boost::json)

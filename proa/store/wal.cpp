@@ -15,6 +15,18 @@ constexpr std::size_t kPlacesMax = 64;  // batches looked up at once
 constexpr std::uint64_t kNextSegmentAfter = 16;
 constexpr int kReadsMax = 8;  // tries of a read whose segments are recycled meanwhile
 
+/// A start reads the stored entries once, in order. This drops the pages behind a batch from the
+/// page cache, so that the next reads use the same memory: on a virtual machine, fresh pages can
+/// cost more than the disk. A peer that needs these entries too costs another read of the disk.
+void drop_read_pages(const store::BatchPlace& place, std::uint64_t body_bytes) {
+  constexpr std::uint64_t kStepBytes = std::uint64_t{2} << 20;  // a huge page
+  const std::uint64_t next_batch =
+      place.segment->next_batch_offset(place.offset + store::kBatchHeaderBytes + body_bytes);
+  const std::uint64_t begin = place.offset / kStepBytes * kStepBytes;
+  const std::uint64_t end = next_batch / kStepBytes * kStepBytes;
+  if (begin < end) place.segment->file->drop_from_cache(begin, end - begin);
+}
+
 }  // namespace
 
 struct Wal::Shared : store::WalShared {
@@ -23,6 +35,7 @@ struct Wal::Shared : store::WalShared {
   }
 
   Guarded<store::PartlyReadBatches> partly_read;
+  LogIndex last_at_open = {};  ///< later entries stay cached: several peers may need them
 };
 class Wal::Writer : public store::WalWriter {
   using store::WalWriter::WalWriter;
@@ -40,6 +53,7 @@ Result<LogSummary> Wal::open() {
   return unless_failed([&]() -> Result<LogSummary> {
     PROA_TRY(LogSummary summary, writer_->open());
     PROA_TRY(recycle_all());
+    shared_->last_at_open = summary.log.entries.last;
     return summary;
   });
 }
@@ -241,7 +255,7 @@ Result<EntryView> Wal::read_place(const store::BatchPlace& place) const {
       shared_->partly_read.with([&](auto& batches) { return batches.take(place.batch); });
   if (!kept.empty()) return kept;
   const store::Segment& segment = *place.segment;
-  PROA_TRY(const store::FoundBatch batch, store::read_batch(segment, place.offset));
+  PROA_TRY(store::FoundBatch batch, store::read_batch(segment, place.offset));
   const bool is_expected_batch =
       batch.header.segment == segment.header.sequence && batch.header.batch == place.batch;
   if (batch.whole && !is_expected_batch) {
@@ -253,7 +267,8 @@ Result<EntryView> Wal::read_place(const store::BatchPlace& place) const {
                                    to_string(place.live.first) +
                                    ": the batch does not match its checksum");
   }
-  return store::decode_entries(segment, place.offset, batch);
+  if (place.live.last <= shared_->last_at_open) drop_read_pages(place, batch.header.bytes);
+  return store::decode_entries(segment, place.offset, std::move(batch));
 }
 
 WalCounters Wal::counters() const {

@@ -110,24 +110,26 @@ Result<FoundBatch> read_batch(const Segment& segment, std::uint64_t offset) {
   const std::uint64_t room = header.data_bytes - offset - kBatchHeaderBytes;
   if (batch->bytes > room) return found;
 
-  const std::size_t there = bytes.size();
-  bytes.resize(kBatchHeaderBytes + batch->bytes);
-  if (bytes.size() > there) {
-    PROA_TRY(read_padded(*segment.file, offset + there, std::span{bytes}.subspan(there)));
-  }
-  SharedBytes all = SharedBytes::take(std::move(bytes));
-  found.body = all.slice(kBatchHeaderBytes, batch->bytes);
+  const auto memory = std::make_shared_for_overwrite<std::byte[]>(batch->bytes);
+  const std::span<std::byte> body{memory.get(), batch->bytes};
+  const std::size_t there = std::min(bytes.size() - kBatchHeaderBytes, body.size());
+  std::ranges::copy(ByteView{bytes}.subspan(kBatchHeaderBytes, there), body.begin());
+  if (there < body.size())
+    PROA_TRY(read_padded(*segment.file, offset + bytes.size(), body.subspan(there)));
+  found.body = SharedBytes{memory, body};
   found.whole = crc32c(found.body, begin_chain(*batch)) == batch->chain;
   return found;
 }
 
-Result<EntryView> decode_entries(const Segment& segment, std::uint64_t offset,
-                                 const FoundBatch& batch) {
+Result<EntryView> decode_entries(const Segment& segment, std::uint64_t offset, FoundBatch batch) {
   PROA_ASSERT(batch.whole);
   if (batch.header.count == 0) return EntryView{};
   const std::string index = "entry " + to_string(batch.header.first_index);
   const auto expanded = wire::expand(batch.body, batch.header.first_index);
   if (!expanded) return corrupt(segment, offset, index + ": " + expanded.error().detail);
+  // With body, expansion and entries at once, glibc would return the memory of each large batch to
+  // the kernel, and the next one would need fresh pages.
+  batch.body = {};
   auto decoded = wire::decode_block(*expanded, batch.header.count);
   if (!decoded) return corrupt(segment, offset, index + ": " + decoded.error().detail);
   if (!decoded->has_value() || (*decoded)->bytes != expanded->size()) {

@@ -23,6 +23,7 @@ class PosixFile : public File {
   Result<std::uint64_t> size() const override;
   const std::string& path() const override { return path_; }
   void free_if_removed() override;
+  void drop_from_cache(std::uint64_t offset, std::uint64_t bytes) const override;
 
  private:
   Result<void> write_through_cache(std::uint64_t offset, std::span<const ByteView> pieces);

@@ -49,8 +49,7 @@ struct FoundBatch {
 Result<FoundBatch> read_batch(const Segment& segment, std::uint64_t offset);
 
 /// Errors: corrupt, with file, offset and index.
-Result<EntryView> decode_entries(const Segment& segment, std::uint64_t offset,
-                                 const FoundBatch& batch);
+Result<EntryView> decode_entries(const Segment& segment, std::uint64_t offset, FoundBatch batch);
 
 /// The offset of the first block from `offset` to the end of the data for which `matches` returns
 /// true.

@@ -1,4 +1,5 @@
-// A read holds no lock while it waits for the disk, so the log may change meanwhile.
+// What a read of the log does with its files. It holds no lock while it waits for the disk, so the
+// log may change meanwhile.
 
 #include <gtest/gtest.h>
 
@@ -9,17 +10,16 @@
 namespace proa {
 namespace {
 
-/// Called once, before the next read of a file.
-struct Interruption {
-  Fn<void()> next = {};
+struct Watch {
+  Fn<void()> before_read = {};  ///< called once
+  std::string dropped = {};     ///< from the page cache, as ranges of MiB
 };
 
-class InterruptedFile final : public File {
+class WatchedFile final : public File {
  public:
-  InterruptedFile(std::unique_ptr<File> file, Interruption& interruption)
-      : file_(std::move(file)), interruption_(interruption) {}
+  WatchedFile(std::unique_ptr<File> file, Watch& watch) : file_(std::move(file)), watch_(watch) {}
   Result<std::size_t> read_at(std::uint64_t offset, std::span<std::byte> buffer) const override {
-    if (interruption_.next) std::exchange(interruption_.next, {})();
+    if (watch_.before_read) std::exchange(watch_.before_read, {})();
     return file_->read_at(offset, buffer);
   }
   Result<void> write_at(std::uint64_t offset, std::span<const ByteView> pieces) override {
@@ -29,18 +29,22 @@ class InterruptedFile final : public File {
   Result<void> truncate(std::uint64_t size) override { return file_->truncate(size); }
   Result<std::uint64_t> size() const override { return file_->size(); }
   const std::string& path() const override { return file_->path(); }
+  void drop_from_cache(std::uint64_t offset, std::uint64_t bytes) const override {
+    watch_.dropped +=
+        std::to_string(offset >> 20) + "-" + std::to_string((offset + bytes) >> 20) + " ";
+  }
 
  private:
   std::unique_ptr<File> file_;
-  Interruption& interruption_;
+  Watch& watch_;
 };
 
-class InterruptedFiles final : public FileSystem {
+class WatchedFiles final : public FileSystem {
  public:
-  explicit InterruptedFiles(Interruption& interruption) : interruption_(interruption) {}
+  explicit WatchedFiles(Watch& watch) : watch_(watch) {}
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
     PROA_TRY(std::unique_ptr<File> file, files_.open(path, mode));
-    return std::make_unique<InterruptedFile>(std::move(file), interruption_);
+    return std::make_unique<WatchedFile>(std::move(file), watch_);
   }
   Result<bool> exists(const std::string& path) override { return files_.exists(path); }
   Result<void> create_directories(const std::string& path) override {
@@ -63,7 +67,7 @@ class InterruptedFiles final : public FileSystem {
 
  private:
   testing::SimFileSystem files_{std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1)};
-  Interruption& interruption_;
+  Watch& watch_;
 };
 
 class WalInterrupted : public ::testing::Test {
@@ -82,14 +86,14 @@ class WalInterrupted : public ::testing::Test {
     }
   }
 
-  Interruption interruption_;
-  Wal log_{std::make_shared<InterruptedFiles>(interruption_), "/log",
+  Watch watch_;
+  Wal log_{std::make_shared<WatchedFiles>(watch_), "/log",
            WalOptions{.segment_bytes = WalOptions::kSegmentBytesMin, .seed = 1}};
 };
 
 TEST_F(WalInterrupted, DoesNotMixEntriesFromBeforeAndAfterATruncation) {
   write(1, 100, Term{1});
-  interruption_.next = [this] {
+  watch_.before_read = [this] {
     EXPECT_TRUE(log_.write({.truncate_from = LogIndex{30}, .entries = command(30, Term{2})}));
     write(31, 100, Term{2});
   };
@@ -102,7 +106,7 @@ TEST_F(WalInterrupted, DoesNotMixEntriesFromBeforeAndAfterATruncation) {
 // The bytes do not match, but this is not corruption: the entry was removed from the log.
 TEST_F(WalInterrupted, TriesAgainIfTheSegmentIsRecycled) {
   write(1, 40, Term{1});
-  interruption_.next = [this] {
+  watch_.before_read = [this] {
     EXPECT_TRUE(log_.truncate_prefix(LogIndex{39}));
     prepare_all();
     write(41, 80, Term{1});
@@ -122,14 +126,29 @@ TEST_F(WalInterrupted, TriesAgainAfterSeveralRecycledSegments) {
     write(2, 40, Term{1});
     prepare_all();
   };
-  interruption_.next = [this, begin_again] {
+  watch_.before_read = [this, begin_again] {
     begin_again();
-    interruption_.next = begin_again;
+    watch_.before_read = begin_again;
   };
   const auto read = log_.read({.first = LogIndex{1}, .last = LogIndex{1}}, SIZE_MAX);
   ASSERT_TRUE(read) << to_string(read.error());
-  EXPECT_FALSE(interruption_.next);
+  EXPECT_FALSE(watch_.before_read);
   EXPECT_LT(0U, log_.counters().rolls_into_recycled);
+}
+
+TEST(WalRead, DropsOnlyEntriesFromBeforeTheStartFromThePageCache) {
+  Watch watch;
+  Wal log{std::make_shared<WatchedFiles>(watch), "/log", {.segment_bytes = 16U << 20, .seed = 1}};
+  const SharedBytes mebibyte = bytes_of(std::string(std::size_t{1} << 20, 'x'));
+  for (std::uint64_t index = 1; index <= 10; ++index) {
+    if (index == 1 || index == 6) {
+      ASSERT_TRUE(log.open());
+    }
+    const NewEntry entry{.index = {index}, .term = {1}, .data = mebibyte};
+    ASSERT_TRUE(log.write({.entries = EntryView{wire::encode_block(std::span{&entry, 1})}}));
+  }
+  EXPECT_EQ(log.read({.first = {1}, .last = {10}}, SIZE_MAX).value().size(), 10U);
+  EXPECT_EQ(watch.dropped, "0-2 2-4 ");
 }
 
 }  // namespace
