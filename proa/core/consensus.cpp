@@ -19,6 +19,7 @@ Options options_of(const Config& config, const ServerAddress& address, std::uint
       .pre_vote = !config.pre_vote_disabled,
       .vote_before_configuration = config.vote_before_configuration,
       .shutdown_on_remove = config.shutdown_on_remove,
+      .lead_at_once_if_alone = config.lead_at_once_if_alone,
       .seed = seed,
       .new_cluster = {Random{~seed}.next() | 1},  // not 0
   };
@@ -35,6 +36,10 @@ Consensus::Consensus(Instant now, Options options, const StoredState& stored)
   now_ = now;
   load(stored);
   reset_election_deadline(now, options_.heartbeat_timeout);
+  // At another address this may be a copy of a server that still runs.
+  const Server own{.id = self(), .address = options_.self.address};
+  const bool is_alone = latest().servers == std::vector{own};
+  if (is_alone && options_.lead_at_once_if_alone) election_deadline_ = now;
   check_invariants();
 }
 

@@ -153,5 +153,26 @@ TEST(Startup, NeverLowersTheRepairFloor) {
   EXPECT_FALSE(server.take_effects().write);
 }
 
+TEST(Startup, LeadsAtOnceOnlyIfAloneAndAskedTo) {
+  const auto role_at_once = [](const std::vector<Server>& servers, bool is_asked) {
+    Options options = options_for({.pre_vote = true});
+    options.lead_at_once_if_alone = is_asked;
+    const ConfigurationAt members{.configuration = {.servers = servers}, .index = {1}};
+    Consensus server{
+        t0,
+        options,
+        {.hard_state = {.term = {1}}, .log = {.log = entries_of({1}, {1}, {members})}}};
+    EXPECT_EQ(server.view().role, Role::follower);
+    server.step(t0, DeadlineReached{});
+    take_and_persist(server);
+    return server.view().role;
+  };
+  EXPECT_EQ(role_at_once({voter(a)}, true), Role::leader);
+  EXPECT_EQ(role_at_once({voter(a)}, false), Role::follower);
+  EXPECT_EQ(role_at_once({Server{.id = a, .address = {"other:1"}}}, true), Role::follower);
+  EXPECT_EQ(role_at_once({voter(a), voter(b)}, true), Role::follower);
+  EXPECT_EQ(role_at_once({voter(a), nonvoter(b)}, true), Role::follower);
+}
+
 }  // namespace
 }  // namespace proa::core::test

@@ -23,5 +23,5 @@ proa_library(driver
           inbox_test.cpp lane_task_test.cpp log_cache_test.cpp metrics_test.cpp pending_callers_test.cpp
           pending_entries_test.cpp proposal_batcher_test.cpp queries_test.cpp read_load_test.cpp
           round_pausing_test.cpp round_splitting_test.cpp slow_writes_test.cpp snapshot_installer_test.cpp
-          snapshot_pause_test.cpp user_restore_test.cpp
+          snapshot_pause_test.cpp snapshot_taker_test.cpp user_restore_test.cpp
   TEST_DEPS store testing)

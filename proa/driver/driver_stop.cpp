@@ -93,7 +93,7 @@ void Driver::stop() {
     forwarders_->calls.stop();
   }
   writer_.stop();
-  snapshot_taker_.stop(shutdown_error(Outcome::unknown));
+  snapshot_taker_.stop(shutdown_error(Outcome::unknown), parts_.config.shutdown_snapshot_wait);
   installer_.stop();
   user_restore_.stop();
   drain_lanes();

@@ -299,7 +299,8 @@ class ScriptedFsm final : public Fsm {
     return {};
   }
 
-  std::size_t state_bytes = 10;
+  std::size_t state_bytes = 10;  ///< of each piece
+  std::size_t state_pieces = 1;
   bool write_fails = false;
   bool snapshot_is_copy = false;
   bool restore_fails = false;
@@ -311,7 +312,8 @@ class ScriptedFsm final : public Fsm {
     explicit View(const ScriptedFsm& fsm) : fsm_(fsm) {}
     bool is_copy() const override { return fsm_.snapshot_is_copy; }
     Result<void> write_to(SnapshotSink& sink) override {
-      PROA_TRY(sink.write(std::vector<std::byte>(fsm_.state_bytes)));
+      for (std::size_t piece = 0; piece < fsm_.state_pieces; ++piece)
+        PROA_TRY(sink.write(std::vector<std::byte>(fsm_.state_bytes)));
       if (fsm_.write_fails) return fail(Errc::io_error, "the disk is full");
       return {};
     }

@@ -40,6 +40,7 @@ struct SnapshotTaker::Job {
   SnapshotMeta meta = {};
   Result<void> written = {};
   Fn<void()> after_first_write = {};
+  std::shared_ptr<const Guarded<Instant>> cancel_at = {};
   Instant begun = {};
   Duration create_took = {};
   Duration persist_took = {};
@@ -50,7 +51,11 @@ struct SnapshotTaker::Job {
     PROA_TRY(const std::unique_ptr<SnapshotSink> sink, store.create(meta));
     const Instant created = runtime.now();
     create_took = created - start;
-    PROA_TRY(meta.size, write_snapshot(**view, *sink, std::move(after_first_write)));
+    const auto may_go_on = [&]() -> Result<void> {
+      if (runtime.now() < cancel_at->copy()) return {};
+      return fail(shutdown_error(Outcome::not_executed));
+    };
+    PROA_TRY(meta.size, write_snapshot(**view, *sink, std::move(after_first_write), may_go_on));
     meta.id = sink->id();
     PROA_TRY(sink->close());
     persist_took = runtime.now() - created;
@@ -150,6 +155,7 @@ void SnapshotTaker::open(std::string id, Promise<OpenSnapshot> promise) {
 
 void SnapshotTaker::replace_newest() {
   replaces_ = true;
+  needs_replacement_ = true;
   around_.turn.request_turn();
 }
 
@@ -168,7 +174,8 @@ void SnapshotTaker::start_next() {
 
 void SnapshotTaker::begin(LogPosition newest) {
   busy_ = true;
-  auto job = std::make_shared<Job>(Job{.newest = newest, .begun = parts_.runtime->now()});
+  auto job = std::make_shared<Job>(
+      Job{.newest = newest, .cancel_at = cancel_at_, .begun = parts_.runtime->now()});
   around_.applier.between_calls(
       {.on_lane = [job, fsm = parts_.fsm](LogIndex applied) { job->view = view_at(applied, *fsm); },
        .done = lifetime_.guard([this, job](Duration took) {
@@ -219,6 +226,7 @@ void SnapshotTaker::write(std::shared_ptr<Job> job) {
 void SnapshotTaker::on_written(const Job& job) {
   around_.applier.resume();  // write_to may have written nothing
   if (!job.written) return finish(fail(job.written.error()));
+  needs_replacement_ = false;
   replaces_ = false;  // requests that came meanwhile were about older snapshots
   due_ = job.meta.last.index < too_old();  // so were the checks of the log's size
   log(*parts_.logger, LogLevel::info,
@@ -255,7 +263,13 @@ void SnapshotTaker::complete(std::vector<Promise<SnapshotMeta>> callers,
   });
 }
 
-void SnapshotTaker::stop(const Error& why) {
+void SnapshotTaker::stop(const Error& why, Duration wait) {
+  if (busy_ && served_.empty() && !needs_replacement_ && wait < Duration::max()) {
+    log(*parts_.logger, LogLevel::info,
+        "cancels the running snapshot unless it ends within " + to_string(wait));
+    const Instant limit = parts_.runtime->now() + wait;
+    cancel_at_->with([&](Instant& at) { at = limit; });
+  }
   lifetime_.end();
   timer_.disarm();
   complete(std::exchange(served_, {}), fail(why));

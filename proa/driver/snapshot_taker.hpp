@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "proa/base/guarded.hpp"
 #include "proa/base/logger.hpp"
 #include "proa/base/metrics.hpp"
 #include "proa/base/random.hpp"
@@ -72,8 +73,9 @@ class SnapshotTaker {
   void on_appended(std::size_t bytes);
   /// Starts a snapshot if one is due and can start now. Once in every turn, not after stop().
   void start_next();
-  /// Takes no more snapshots and fails all callers.
-  void stop(const Error& why);
+  /// Takes no more snapshots and fails all callers. Cancels a running one after `wait`, unless a
+  /// caller or replace_newest() has asked for it: the next start may need it.
+  void stop(const Error& why, Duration wait);
 
  private:
   struct Job;
@@ -105,8 +107,11 @@ class SnapshotTaker {
   std::uint64_t newest_opening_ = 0;
   std::uint64_t unchecked_bytes_ = 0;  ///< appended since the last check of the log's size
   Instant retry_at_ = {};
+  std::shared_ptr<Guarded<Instant>> cancel_at_ =
+      std::make_shared<Guarded<Instant>>(Instant::never());
   bool due_ = false;
-  bool replaces_ = false;  ///< the next snapshot may end where the newest one does
+  bool replaces_ = false;           ///< the next snapshot may end where the newest one does
+  bool needs_replacement_ = false;  ///< from replace_newest() until a snapshot is stored
   bool busy_ = false;
   std::uint64_t pauses_ = 0;  ///< of the applier, so far
   Lifetime lifetime_;

@@ -95,6 +95,13 @@ struct Config : ReloadableConfig {
   /// and written on the fsm lane, where no command runs meanwhile. If the bytes of both differ, the
   /// log gets an error.
   bool check_snapshots = checks_snapshots_by_default();
+
+  /// A server that starts as the only member of its cluster, at its listed address, begins its
+  /// election at once. It may then lead before an observer is added, so read Raft::status too.
+  bool lead_at_once_if_alone = false;
+  /// How long a server that stops waits for a snapshot that a threshold has begun; may be 0. Then
+  /// further writes to its sink fail with Errc::shutdown, and the log keeps its entries.
+  Duration shutdown_snapshot_wait = Duration::max();
 };
 
 /// Checks the rules of hashicorp/raft's ValidateConfig in the same order, then the other fields.

@@ -194,6 +194,7 @@ Result<Config> ServerProcess::raft_config() const {
   config.shutdown_on_remove = false;  // a removed server takes part when it is added again
   // The state machine gets one call in a turn, and a busy turn takes thousands of commands.
   config.apply_entries_max = 16384;
+  config.shutdown_snapshot_wait = settings_.stop_limit / 4;  // the clients get half
   config.logger = logger_;
   forward_writes(config);
   if (http_ != nullptr) config.metrics = http_->metrics();
