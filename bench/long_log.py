@@ -9,6 +9,7 @@ import shutil
 import statistics
 import subprocess
 import sys
+import time
 
 from tables import Bar, table
 
@@ -19,7 +20,8 @@ ENTRY_BYTES = 250
 SECONDS_MAX = 2
 STEPS = {"open_seconds": "the log is open and other servers are answered",
          "leader_seconds": "it leads",
-         "applied_seconds": "its state machine has applied every command"}
+         "applied_seconds": "its state machine has applied every command",
+         "read_seconds": "for comparison, its segments are only read"}
 Times = dict[str, float]  # the median seconds until each step
 
 
@@ -32,9 +34,21 @@ def missing(folder: pathlib.Path, entries: int) -> str:
 
 def drop_from_page_cache(folder: pathlib.Path) -> None:
     for path in folder.rglob("*"):
-        if path.is_file():
+        if path.is_file() and not path.is_symlink():  # a link may lead to a program
             with path.open("rb") as file:
                 os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def seconds_of_reading(folder: pathlib.Path) -> float:
+    drop_from_page_cache(folder)
+    buffer = bytearray(256 << 10)
+    began = time.monotonic()
+    for path in folder.rglob("*.wal"):
+        with path.open("rb", buffering=0) as file:
+            while file.readinto(buffer):
+                pass
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)  # as the server does
+    return time.monotonic() - began
 
 
 def measure(program: pathlib.Path, folder: pathlib.Path, entries: int, starts: int) -> Times:
@@ -45,7 +59,7 @@ def measure(program: pathlib.Path, folder: pathlib.Path, entries: int, starts: i
     for _ in range(starts):
         drop_from_page_cache(folder)
         done = subprocess.run([*common, "start"], check=True, stdout=subprocess.PIPE, text=True)
-        times.append(json.loads(done.stdout))
+        times.append(json.loads(done.stdout) | {"read_seconds": seconds_of_reading(folder)})
     return {step: statistics.median(start[step] for start in times) for step in STEPS}
 
 

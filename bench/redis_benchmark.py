@@ -58,9 +58,10 @@ def redis_program() -> str | None:
 @contextlib.contextmanager
 def redis_server(folder: pathlib.Path, *words: object) -> Iterator[int]:
     """Its port."""
-    folder.mkdir()
     program = folder / "redis-server"
-    program.symlink_to(str(redis_program()))
+    if not folder.exists():
+        folder.mkdir()
+        program.symlink_to(str(redis_program()))
     port = free_ports(1)[0]
     server = Process([program, "--port", port, "--bind", "127.0.0.1", "--dir", folder, "--save", "",
                       "--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", 0,

@@ -6,10 +6,10 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
-tail, server, etcd, pauses, start, memory, restores, transfer and failover. Programs that are compared run in
-turn, so that other load affects all of them. --quick takes about a minute. --docs also writes tables, bars
-and a plot to docs/. The second line of options is for writes and machine; --against also measures the
-programs of another build. The exit status is 1 only if a command failed.
+tail, server, etcd, pauses, start, restart, memory, restores, transfer and failover. Programs that are
+compared run in turn, so that other load affects all of them. --quick takes about a minute. --docs also writes
+tables, bars and a plot to docs/. The second line of options is for writes and machine; --against also
+measures the programs of another build. The exit status is 1 only if a command failed.
 """
 
 import argparse
@@ -29,6 +29,7 @@ import memory
 import pauses
 import plot
 import redis_benchmark
+import restart
 import restores
 import tables
 import tail
@@ -155,6 +156,14 @@ def measure_start(arguments):
              long_log.start_table(times)], [long_log.start_bar(entries, times)])
 
 
+def measure_restart(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    if why := redis_benchmark.missing():
+        return [f"Restarts are skipped: {why}"], []
+    rows, starts = (restart.ROWS[:1], 1) if arguments.quick else (restart.ROWS, 5)
+    with folder_for(arguments, "restart") as folder:
+        return [restart.measure(arguments.binaries / "proa", folder, rows, starts)], []
+
+
 def measure_memory(arguments):
     if why := memory.missing():
         return [], [memory.memory_bar(None, why)]
@@ -194,8 +203,9 @@ def measure_failover(arguments):
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
          "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
-         "etcd": measure_etcd, "pauses": measure_pauses, "start": measure_start, "memory": measure_memory,
-         "restores": measure_restores, "transfer": measure_transfer, "failover": measure_failover}
+         "etcd": measure_etcd, "pauses": measure_pauses, "start": measure_start, "restart": measure_restart,
+         "memory": measure_memory, "restores": measure_restores, "transfer": measure_transfer,
+         "failover": measure_failover}
 
 
 def parse_arguments():

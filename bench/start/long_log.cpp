@@ -32,6 +32,7 @@ Config config_of_server() {
   config.local_id = {"n1"};
   config.snapshot_threshold = 2 * kEntriesMax;
   config.snapshot_threshold_bytes = std::uint64_t{1} << 60;
+  config.lead_at_once_if_alone = true;
   return config;
 }
 
