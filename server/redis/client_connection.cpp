@@ -83,7 +83,7 @@ bool ClientConnection::has_room() const {
   const RedisServerOptions& options = session_.server->options;
   return !is_finishing_ && replies_.size() < options.commands_in_flight_max &&
          replies_.request_bytes() + replies_.padding_bytes() < options.bytes_in_flight_max &&
-         outbox_.bytes() + replies_.reply_bytes() < options.unsent_bytes_max;
+         outbox_.counted_bytes() + replies_.reply_bytes() < options.unsent_bytes_max;
 }
 
 bool ClientConnection::may_need_log(const CommandSpec& command) const {
@@ -325,8 +325,7 @@ void ClientConnection::submit_batches() {
     replica.write(std::exchange(writes_, {}));
   }
   if (reads_await_room_) {
-    const bool is_full = outbox_.bytes() >= session_.server->options.unsent_bytes_max;
-    if (is_full || replies_.is_next_known()) return;
+    if (replies_await_room()) return;
     reads_await_room_ = false;
   }
   // The replica answers batches of reads in any order, so it gets one at a time.
@@ -404,6 +403,7 @@ void ClientConnection::flush_later() {
 
 void ClientConnection::flush() {
   if (!stream_.is_open()) return;
+  outbox_.exempt_short_replies(may_store_short_replies());
   do {
     if (client_is_gone_) replies_.drop_known();
     replies_.move_to(outbox_, session_.server->options.unsent_bytes_max);
@@ -414,7 +414,7 @@ void ClientConnection::flush() {
   // Thousands of clients may be idle. Open commands share the buffer; each would keep a new one.
   if (replies_.empty() && !session_.transaction) received_.shrink();
   count_memory();
-  if ((is_finishing_ || stores_requests()) && !input_ended_) await_bytes();
+  if (!input_ended_) is_finishing_ ? await_bytes() : store_requests_if_unread();
   if (is_finishing_ && replies_.empty() && outbox_.empty()) {
     if (input_ended_) return end();
     if (!std::exchange(awaits_delivery_, true)) end_once_delivered(session_.server->runtime->now());
@@ -435,16 +435,6 @@ bool ClientConnection::may_send() {
     self->flush();
   });
   return false;
-}
-
-/// Many clients send a whole pipeline before they read. Both sides would then wait for ever. The
-/// connection takes at most half of the memory that is left, so it alone causes no OOM.
-bool ClientConnection::stores_requests() const {
-  const ServerContext& server = *session_.server;
-  const std::size_t stored = received_.unread_bytes();
-  if (!stream_.awaits_room() || stored >= server.options.bytes_in_flight_max) return false;
-  return server.options.memory_max == 0 ||
-         server.used_memory() + stored < server.options.memory_max;
 }
 
 void ClientConnection::write_replies() {

@@ -76,7 +76,6 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool has_room() const;
   bool may_need_log(const CommandSpec& command) const;
   bool wait_for_share();
-  bool stores_requests() const;  ///< receives bytes also without room to handle them
   bool is_paused(const CommandSpec& command) const;
   std::string refusal_of(const CommandSpec& command) const;
   void refuse_command(const std::string& error, const CommandSpec* command = nullptr);
@@ -114,6 +113,14 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void write_replies();
   void count_memory();
 
+  // In client_pipeline.cpp.
+  bool replies_await_room() const;
+  bool may_store_short_replies() const;
+  bool may_store_requests() const;
+  void store_requests_if_unread();
+  void watch_silence();
+  void warn_if_silent_since(Instant active_at);
+
   // In client_closing.cpp.
   bool discard_input();
   void end_once_delivered(Instant written_at);
@@ -144,7 +151,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool input_ended_ = false;             ///< no more bytes arrive
   bool client_is_gone_ = false;          ///< replies cannot be sent and are dropped
   bool flush_is_scheduled_ = false;
-  bool awaits_turn_ = false;  ///< in LargeReplies
+  bool awaits_turn_ = false;         ///< in LargeReplies
+  bool silence_is_watched_ = false;  ///< or was logged; see watch_silence()
 
   bool awaits_delivery_ = false;     ///< see end_once_delivered()
   std::size_t discarded_bytes_ = 0;  ///< input since finish()

@@ -277,37 +277,6 @@ TEST_F(ClientConnectionTest, AcceptsNothingFromAClientThatDoesNotRead) {
   EXPECT_THAT(client.received.substr(client.received.size() - 4), ":1\r\n");
 }
 
-TEST_F(ClientConnectionTest, StoresAPipelineOfAClientThatReadsOnlyAfterIt) {
-  start({.bytes_in_flight_max = 1'000'000, .unsent_bytes_max = 1000});
-  Client& client = connect();
-  client.reads = false;
-  const auto send = [&](int requests) {
-    for (int i = 0; i < requests; ++i)
-      client.to_send += "ECHO " + std::string(993, 'x') + "\r\n";
-    for (int i = 0; i < 500; ++i)
-      answer();
-  };
-  send(900);
-  EXPECT_EQ(client.to_send.size(), 0U);
-  send(3000);
-  EXPECT_GT(client.to_send.size(), 1'000'000U) << "beyond the limit";
-  client.reads = true;
-  for (int i = 0; i < 10; ++i)
-    send(0);
-  EXPECT_EQ(client.received.size(), 3900 * (993 + 8U));
-}
-
-TEST_F(ClientConnectionTest, StoredRequestsLeaveMemoryForOtherClients) {
-  start({.unsent_bytes_max = 1000, .memory_max = 1'000'000});
-  Client& client = connect();
-  client.reads = false;
-  for (int i = 0; i < 3000; ++i)
-    client.to_send += "ECHO " + std::string(993, 'x') + "\r\n";
-  for (int i = 0; i < 500; ++i)
-    answer();
-  EXPECT_EQ(ask(connect(), "SET k v\r\n"), "+OK\r\n");
-}
-
 TEST_F(ClientConnectionTest, MalformedBytesEndTheConnectionAfterEarlierReplies) {
   start();
   Client& client = connect();

@@ -1,5 +1,6 @@
 #include "server/redis/outbox.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -10,12 +11,28 @@ namespace {
 constexpr std::size_t kCopiedBytesMax = std::size_t{16} << 10;
 /// Memory for replies that a connection keeps while it has none to send.
 constexpr std::size_t kKeptBytesMax = std::size_t{1} << 10;
+/// Such a reply needs less memory than a request of the RESP protocol that has a key.
+constexpr std::size_t kShortReplyBytesMax = 16;
+/// Exempt replies are kept in pieces: one string would be copied whenever it grows.
+constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 }  // namespace
 
+void Outbox::add(std::string_view encoded) {
+  text_ += encoded;
+  exempt_if_short(encoded.size());
+}
+
 void Outbox::add(const kv::Reply& reply, resp::Protocol protocol) {
-  if (const auto* const value = std::get_if<SharedBytes>(&reply))
-    return add_value(*value, protocol);
-  resp::ReplyWriter{protocol, text_}.reply(reply);
+  const std::size_t before = bytes();
+  const auto* const value = std::get_if<SharedBytes>(&reply);
+  value != nullptr ? add_value(*value, protocol) : writer(protocol).reply(reply);
+  exempt_if_short(bytes() - before);
+}
+
+void Outbox::exempt_if_short(std::size_t reply_bytes) {
+  if (!exempts_ || reply_bytes > kShortReplyBytesMax) return;
+  short_bytes_ += reply_bytes;
+  if (text_.size() >= kPieceBytes) move_text_to_queue();
 }
 
 void Outbox::add_value(const SharedBytes& value, resp::Protocol protocol) {
@@ -34,6 +51,14 @@ void Outbox::move_text_to_queue() {
 }
 
 Result<void> Outbox::write_to(Stream& stream) {
+  const std::size_t before = bytes();
+  Result<void> written = write_some(stream);
+  // As if the short replies left first, so that no long one becomes exempt.
+  short_bytes_ -= std::min(short_bytes_, before - bytes());
+  return written;
+}
+
+Result<void> Outbox::write_some(Stream& stream) {
   if (queue_.empty() && !text_.empty()) {
     const std::array<ByteView, 1> piece{view_of(text_)};
     PROA_TRY(const std::size_t written, stream.write_some(piece));

@@ -34,7 +34,7 @@ struct Encoder {
     if (progress.steps == 0 && progress.values == 0) outbox.writer(protocol).array(steps.size());
     while (progress.steps < steps.size() && add_step(steps[progress.steps])) {
       progress = {.steps = progress.steps + 1};
-      if (outbox.bytes() >= bytes_max) break;
+      if (outbox.counted_bytes() >= bytes_max) break;
     }
     return progress.steps == steps.size();
   }
@@ -56,7 +56,7 @@ struct Encoder {
     while (progress.values < values.size()) {
       const auto& value = values[progress.values++];
       value ? outbox.add_value(*value, protocol) : outbox.writer(protocol).nil();
-      if (outbox.bytes() >= bytes_max) break;
+      if (outbox.counted_bytes() >= bytes_max) break;
     }
     return progress.values == values.size();
   }
@@ -88,7 +88,7 @@ bool ReplyQueue::is_next_known() const {
 }
 
 void ReplyQueue::move_to(Outbox& outbox, std::size_t bytes_max) {
-  while (is_next_known() && outbox.bytes() < bytes_max) {
+  while (is_next_known() && outbox.counted_bytes() < bytes_max) {
     const ExpectedReply& next = replies_.front();
     const Encoder encoder{outbox, bytes_max, next.protocol, progress_};
     if (next.is_silent || encoder.add(next)) pop();

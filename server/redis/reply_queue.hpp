@@ -44,7 +44,7 @@ class ReplyQueue {
   ExpectedReply& at(std::uint64_t number);
   /// Adds the reply to reply_bytes() until `expected` leaves the queue.
   void count(ExpectedReply& expected, const kv::Reply& reply);
-  /// Moves known replies to the outbox until it has `bytes_max`, also in the middle of an array.
+  /// Moves known replies to the outbox until it counts `bytes_max`, also in the middle of an array.
   /// The other values stay shared with the store.
   void move_to(Outbox& outbox, std::size_t bytes_max);
   void drop_known();  ///< instead of move_to(), if replies cannot be sent
