@@ -77,6 +77,8 @@ class Store final : public Fsm {
   /// time that it has left. Returns the milliseconds by which it has moved. Not for a replica: it
   /// would differ from the others.
   Result<std::int64_t> restore_at(ByteSource& source, UnixTime time_max);
+  /// Each block of a snapshot has a checksum, and only a complete table replaces the old one.
+  bool restore_detects_damage() const override { return true; }
 
   /// Reads the applied state. The caller must make sure that it is new enough.
   Reply answer(const Query& query) const;

@@ -328,6 +328,23 @@ TEST_F(DriverSnapshots, AreOlderOnesAlsoWithoutALogger) {
   EXPECT_EQ(journal.take(), "snapshot3>c");
 }
 
+TEST_F(DriverSnapshots, AreOlderOnesAfterALateCheckHasFailedOnAFullDisk) {
+  become_leader();
+  commit_and_take_snapshot();
+  keep_behind_a_snapshot(100);
+  commit_and_take_snapshot();
+  snapshots->make_newest_unreadable();
+  snapshots->checks_late = true;
+  fsm->write_fails = true;
+  lag_far_behind("c");
+  ASSERT_EQ(journal.take(), "snapshot4>c");
+  runtime->loop().post([this] { sent().done(fail(Errc::peer_unreachable, "closed")); });
+  settle();
+  transport->peers["c"]->snapshots.clear();
+  run_until_c_gets_a_snapshot();
+  EXPECT_EQ(sent().request.snapshot.last.index, LogIndex{3});
+}
+
 // After an older snapshot the peer would still need compacted entries.
 TEST_F(DriverSnapshots, AreTakenAgainWhenNoReadableOneReachesTheLog) {
   become_leader();

@@ -80,6 +80,14 @@ class CountedSource final : public ByteSource {
     if (!bytes && !error_) error_ = bytes.error();
     return bytes;
   }
+  /// Completes a late check, so that damage is not taken for a newer format.
+  void read_rest() {
+    constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
+    std::vector<std::byte> ignored(kChunkBytes);
+    while (!error_ && work_.done < work_.total) {
+      if (const auto bytes = read(ignored); bytes && *bytes == 0) return;
+    }
+  }
   const std::optional<Error>& error() const { return error_; }
 
  private:
@@ -94,18 +102,36 @@ class CountedSource final : public ByteSource {
   std::optional<Error> error_;
 };
 
+struct Attempt {
+  Result<void> result = {};
+  bool has_changed_nothing = false;
+};
+
+Attempt try_restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progress) {
+  CountedSource source{snapshot, std::move(on_progress)};
+  Attempt attempt{.result = fsm.restore(source, snapshot.meta.last.index)};
+  if (fsm.restore_detects_damage()) {
+    attempt.has_changed_nothing = !attempt.result;
+    source.read_rest();
+  }
+  if (source.error()) attempt.result = fail(*source.error());
+  return attempt;
+}
+
 }  // namespace
 
+Result<OpenSnapshot> open_for(const Fsm& fsm, const SnapshotStore& snapshots,
+                              const std::string& id) {
+  return fsm.restore_detects_damage() ? snapshots.open_with_late_check(id) : snapshots.open(id);
+}
+
 Result<void> restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progress) {
-  CountedSource source{snapshot, std::move(on_progress)};
-  Result<void> restored = fsm.restore(source, snapshot.meta.last.index);
-  if (source.error()) return fail(*source.error());
-  return restored;
+  return try_restore(fsm, snapshot, std::move(on_progress)).result;
 }
 
 Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std::string& id,
                              LogIndex applied, OnProgress on_progress) {
-  Result<OpenSnapshot> snapshot = snapshots.open(id);
+  Result<OpenSnapshot> snapshot = open_for(fsm, snapshots, id);
   if (!snapshot) {
     snapshot.error().outcome = Outcome::not_executed;
     return fail(std::move(snapshot).error());
@@ -114,10 +140,11 @@ Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std
     on_progress({.kind = LongWork::Kind::restore_snapshot, .total = snapshot->meta.size});
   const LogIndex last = std::max(applied, fsm.durable_index());
   Result<StateBefore> before = state_of(fsm);
-  Result<void> restored = restore(fsm, *snapshot, std::move(on_progress));
+  auto [restored, has_changed_nothing] = try_restore(fsm, *snapshot, std::move(on_progress));
   if (restored) return {};
   Error& why = restored.error();
-  const Result<void> is_whole = before ? put_back(fsm, *before, last) : fail(before.error());
+  Result<void> is_whole;
+  if (!has_changed_nothing) is_whole = before ? put_back(fsm, *before, last) : fail(before.error());
   why.outcome = is_whole ? Outcome::not_executed : Outcome::unknown;
   if (!is_whole) {
     why.detail += "; the state before cannot be restored either: " + is_whole.error().detail;

@@ -11,6 +11,10 @@ namespace proa::driver {
 
 using OnProgress = Fn<void(const LongWork&)>;
 
+/// Opens a snapshot for restore(), with a late check if the state machine allows that.
+Result<OpenSnapshot> open_for(const Fsm& fsm, const SnapshotStore& snapshots,
+                              const std::string& id);
+
 /// Calls Fsm::restore, and `on_progress` before it and after each read. Returns the error of a
 /// read, whatever the state machine makes of it: it may take that for the end of the state.
 Result<void> restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progress);

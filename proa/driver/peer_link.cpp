@@ -222,7 +222,8 @@ void PeerLink::send_snapshot(const core::SendSnapshot& snapshot) {
                           .snapshots = parts_.snapshots,
                           .logger = parts_.logger,
                           .self = parts_.self,
-                          .header = header()},
+                          .header = header(),
+                          .checks_first = checks_snapshot_first_},
       SnapshotSender::Lanes{.snapshot = around_.snapshot_lane, .reader = around_.reader_lane});
   snapshot_sender_->start(*peer_, snapshot,
                           [weak = weak_from_this()](const core::Sent& sent, Result<Reply> reply) {
@@ -231,10 +232,12 @@ void PeerLink::send_snapshot(const core::SendSnapshot& snapshot) {
                             self->snapshot_sender_.reset();
                             self->check(reply);
                             if (reply) {
+                              self->checks_snapshot_first_ = false;
                               self->measure_snapshot(sent);
                               return self->step_reply(sent, *std::move(reply));
                             }
                             if (reply.error().code == Errc::snapshot_not_found) {
+                              self->checks_snapshot_first_ = true;
                               self->around_.snapshot_taker.replace_newest();
                             }
                             self->step_failure(sent);

@@ -100,6 +100,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   ServerAddress address_;
   std::unique_ptr<Peer> peer_;                       ///< nullptr once the link is closed
   std::shared_ptr<SnapshotSender> snapshot_sender_;  ///< nullptr: no transfer is running
+  /// After damage. If no new snapshot can be stored, only this check leads to an older one.
+  bool checks_snapshot_first_ = false;
   std::array<std::deque<Outstanding>, 3> outstanding_;
   Instant last_reply_ = {};
   std::size_t bursts_ = 0;                          ///< without all their replies

@@ -230,11 +230,16 @@ class ScriptedSnapshots final : public SnapshotStore {
     if (id == broken_) opened.state = std::make_unique<BrokenSource>();
     return opened;
   }
+  Result<OpenSnapshot> open_with_late_check(const std::string& id) const override {
+    if (!checks_late || !unreadable_.contains(id)) return open(id);
+    return OpenSnapshot{.meta = store_.open(id)->meta, .state = std::make_unique<BrokenSource>()};
+  }
   Result<void> remove(const std::string& id) override { return store_.remove(id); }
 
   void make_newest_unreadable() { unreadable_.insert(list()->front().id); }
   void break_newest_after_opening() { broken_ = list()->front().id; }
 
+  bool checks_late = false;
   std::optional<Error> close_fails;
   std::size_t closes = 0;  ///< that would remove old snapshots
 

@@ -11,12 +11,13 @@ namespace {
 
 /// The newest readable snapshot that ends at `end_min` or later. `failures` lists unreadable
 /// snapshots.
-Result<OpenSnapshot> open_newest(const SnapshotStore& store, LogIndex end_min,
+Result<OpenSnapshot> open_newest(const SnapshotStore& store, LogIndex end_min, bool checks_first,
                                  std::string& failures) {
   PROA_TRY(const std::vector<SnapshotMeta> stored, store.list());
   for (const SnapshotMeta& meta : stored) {
     if (meta.last.index < end_min) continue;
-    Result<OpenSnapshot> snapshot = store.open(meta.id);
+    Result<OpenSnapshot> snapshot =
+        checks_first ? store.open(meta.id) : store.open_with_late_check(meta.id);
     if (snapshot) return snapshot;
     failures += "\n  " + meta.id + ": " + to_string(snapshot.error());
   }
@@ -45,8 +46,8 @@ class SnapshotSender::Reading : public std::enable_shared_from_this<Reading> {
  public:
   explicit Reading(LaneExecutor& lane) : lane_(&lane) {}
 
-  Result<SnapshotMeta> open(const SnapshotStore& store, LogIndex end_min) {
-    PROA_TRY(OpenSnapshot newest, open_newest(store, end_min, failures_));
+  Result<SnapshotMeta> open(const SnapshotStore& store, LogIndex end_min, bool checks_first) {
+    PROA_TRY(OpenSnapshot newest, open_newest(store, end_min, checks_first, failures_));
     source_ = std::move(newest.state);
     return std::move(newest.meta);
   }
@@ -114,8 +115,9 @@ void SnapshotSender::start(Peer& peer, const core::SendSnapshot& order, Done don
   reading_ = std::make_shared<Reading>(lanes_.snapshot);
   lanes_.snapshot.post(lane_task(
       parts_.runtime,
-      [reading = reading_, snapshots = parts_.snapshots, end_min = order.end_min] {
-        return reading->open(*snapshots, end_min);
+      [reading = reading_, snapshots = parts_.snapshots, end_min = order.end_min,
+       checks_first = parts_.checks_first] {
+        return reading->open(*snapshots, end_min, checks_first);
       },
       [weak = weak_from_this(), &peer,
        leader_commit = order.leader_commit](Result<SnapshotMeta> meta) {

@@ -15,6 +15,8 @@ struct SnapshotSenderParts {
   std::shared_ptr<Logger> logger = {};
   Sender self = {};
   MessageHeader header = {};
+  /// Otherwise damage may show only at the end of the transfer, which then fails.
+  bool checks_first = false;
 };
 
 /// Sends the newest readable snapshot to one peer, once. The snapshot lane opens it, which may

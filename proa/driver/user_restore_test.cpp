@@ -154,7 +154,7 @@ TEST_F(UserRestoreOfALeader, StopsADeposedServerWhoseStateMachineRefusesTheState
 }
 
 TEST_F(UserRestoreOfALeader, TellsTheCoreWhenTheStateCannotBeStored) {
-  snapshots->close_fails = Error{.code = Errc::io_error, .outcome = Outcome::not_executed};
+  snapshots->close_fails = refusal(Errc::io_error, "no room");
   start(10);
   restore.copy(order());
   settle();
@@ -173,7 +173,8 @@ TEST_F(UserRestoreOfALeader, StopsReadingASourceThatExceedsItsSize) {
 }
 
 TEST_F(UserRestoreOfALeader, StopsTheServerWhenTheSnapshotMayBeOnDisk) {
-  snapshots->close_fails = Error{.code = Errc::io_error, .outcome = Outcome::unknown};
+  snapshots->close_fails = refusal(Errc::io_error, "a sync has failed");
+  snapshots->close_fails->outcome = Outcome::unknown;
   start(10);
   restore.copy(order());
   settle();

@@ -48,11 +48,13 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
   for (const SnapshotMeta& meta : stored) {
     // The gap behind this snapshot would look like damage.
     if (code == Errc::unsupported_protocol && next(meta.last.index) < log.entries.first) break;
-    Result<OpenSnapshot> snapshot = snapshots.open(meta.id);
+    const bool is_needed = was_touched || fsm.durable_index() < meta.last.index;
+    Result<OpenSnapshot> snapshot =
+        is_needed ? driver::open_for(fsm, snapshots, meta.id) : snapshots.open(meta.id);
     Result<void> restored;
     if (!snapshot) {
       restored = fail(snapshot.error());
-    } else if (was_touched || fsm.durable_index() < meta.last.index) {
+    } else if (is_needed) {
       was_touched = true;
       restored = restore_logged(fsm, *snapshot, logger);
     }

@@ -66,6 +66,9 @@ class Fsm {
   /// if it has one. At the next start, entries up to here are not applied again, and a snapshot
   /// that holds no later ones is not restored.
   virtual LogIndex durable_index() const { return {}; }
+  /// True if restore checks all bytes before it uses them, and changes nothing when it fails.
+  /// The snapshot store then need not read a snapshot first to check it.
+  virtual bool restore_detects_damage() const { return false; }
 };
 
 }  // namespace proa

@@ -50,6 +50,11 @@ class SnapshotStore {
   virtual Result<void> remove(const std::string& id) {
     return fail(Errc::io_error, "this snapshot store cannot remove " + id);
   }
+  /// As open, but the source may give damaged bytes. Then a read fails before it gives the last
+  /// one.
+  virtual Result<OpenSnapshot> open_with_late_check(const std::string& id) const {
+    return open(id);
+  }
 };
 
 }  // namespace proa

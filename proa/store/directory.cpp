@@ -44,6 +44,13 @@ Result<void> read_padded(const File& file, std::uint64_t offset, std::span<std::
   return {};
 }
 
+void drop_read_pages(const File& file, std::uint64_t begin, std::uint64_t end) {
+  constexpr std::uint64_t kStepBytes = std::uint64_t{2} << 20;  // a huge page
+  begin -= begin % kStepBytes;
+  end -= end % kStepBytes;
+  if (begin < end) file.drop_from_cache(begin, end - begin);
+}
+
 Result<void> remove_large_file(FileSystem& files, const std::string& path) {
   const auto file = files.open(path, OpenMode::write);  // after an error it is freed at once
   PROA_TRY(files.remove(path));

@@ -48,7 +48,7 @@ Failure crc_mismatch(const std::string& path) {
   return fail(Errc::corrupt, path + ": the state does not match its checksum (CRC mismatch)");
 }
 
-/// Checks the state again while it is read, because a second read of a disk can return other bytes.
+/// Checks the state while it is read, also after a check: a second read can return other bytes.
 /// A reader that knows the size does not read beyond it, so the read of the last bytes fails.
 class FileSource final : public ByteSource {
  public:
@@ -61,6 +61,7 @@ class FileSource final : public ByteSource {
     if (count < buffer.size()) return crc_mismatch(path_);
     const std::uint64_t crc = crc64(buffer, crc_);
     if (at_ + count == size_ && crc != expected_crc_) return crc_mismatch(path_);
+    store::drop_read_pages(*file_, at_, at_ + count);
     at_ += count;
     crc_ = crc;
     return count;
@@ -360,6 +361,15 @@ Result<std::vector<SnapshotMeta>> FileSnapshotStore::list() const {
 }
 
 Result<OpenSnapshot> FileSnapshotStore::open(const std::string& id) const {
+  return open_state(id, UINT64_MAX);
+}
+
+Result<OpenSnapshot> FileSnapshotStore::open_with_late_check(const std::string& id) const {
+  return open_state(id, kLateCheckBytesMin);
+}
+
+Result<OpenSnapshot> FileSnapshotStore::open_state(const std::string& id,
+                                                   std::uint64_t late_check_bytes_min) const {
   PROA_TRY(const bool there, folder_->files().exists(folder_->path(id)));
   if (!there || !folder_->is_name(id)) {
     return fail(Errc::snapshot_not_found, folder_->root() + ": no snapshot " + id);
@@ -375,10 +385,14 @@ Result<OpenSnapshot> FileSnapshotStore::open(const std::string& id) const {
     return fail(Errc::corrupt, path + ": " + std::to_string(size) + " bytes, but " + kMetaName +
                                    " says " + std::to_string(meta.meta.size));
   }
-  PROA_TRY(const std::uint64_t crc, crc_of(*file));
-  if (meta.crc != crc) return crc_mismatch(path);
-  return OpenSnapshot{.meta = meta.meta,
-                      .state = std::make_unique<FileSource>(std::move(file), path, size, crc)};
+  if (!meta.crc) return crc_mismatch(path);
+  if (size < late_check_bytes_min) {
+    PROA_TRY(const std::uint64_t crc, crc_of(*file));
+    if (meta.crc != crc) return crc_mismatch(path);
+  }
+  return OpenSnapshot{
+      .meta = meta.meta,
+      .state = std::make_unique<FileSource>(std::move(file), path, size, *meta.crc)};
 }
 
 Result<void> FileSnapshotStore::remove(const std::string& id) {

@@ -22,6 +22,8 @@ struct FileSnapshotOptions {
 class FileSnapshotStore final : public SnapshotStore {
  public:
   static constexpr std::uint64_t kSyncBytes = std::uint64_t{8} << 20;
+  /// A smaller state is always checked first: that takes less time than one failed transfer.
+  static constexpr std::uint64_t kLateCheckBytesMin = std::uint64_t{4} << 20;
 
   /// The snapshots are in `<directory>/snapshots`, as in hashicorp/raft.
   FileSnapshotStore(std::shared_ptr<FileSystem> files, const std::string& directory,
@@ -35,11 +37,14 @@ class FileSnapshotStore final : public SnapshotStore {
   Result<std::vector<SnapshotMeta>> list() const override;
   /// Reads the whole state once to check it. Errors: snapshot_not_found, corrupt.
   Result<OpenSnapshot> open(const std::string& id) const override;
+  Result<OpenSnapshot> open_with_late_check(const std::string& id) const override;
   Result<void> remove(const std::string& id) override;
 
  private:
   class Folder;
   class Sink;
+  Result<OpenSnapshot> open_state(const std::string& id, std::uint64_t late_check_bytes_min) const;
+
   std::shared_ptr<Folder> folder_;
   Fn<std::int64_t()> unix_milliseconds_;
 };

@@ -15,16 +15,12 @@ constexpr std::size_t kPlacesMax = 64;  // batches looked up at once
 constexpr std::uint64_t kNextSegmentAfter = 16;
 constexpr int kReadsMax = 8;  // tries of a read whose segments are recycled meanwhile
 
-/// A start reads the stored entries once, in order. This drops the pages behind a batch from the
-/// page cache, so that the next reads use the same memory: on a virtual machine, fresh pages can
-/// cost more than the disk. A peer that needs these entries too costs another read of the disk.
+/// A start reads the stored entries once. A peer that needs them too costs another read of the
+/// disk.
 void drop_read_pages(const store::BatchPlace& place, std::uint64_t body_bytes) {
-  constexpr std::uint64_t kStepBytes = std::uint64_t{2} << 20;  // a huge page
   const std::uint64_t next_batch =
       place.segment->next_batch_offset(place.offset + store::kBatchHeaderBytes + body_bytes);
-  const std::uint64_t begin = place.offset / kStepBytes * kStepBytes;
-  const std::uint64_t end = next_batch / kStepBytes * kStepBytes;
-  if (begin < end) place.segment->file->drop_from_cache(begin, end - begin);
+  store::drop_read_pages(*place.segment->file, place.offset, next_batch);
 }
 
 }  // namespace

@@ -42,6 +42,10 @@ class FsmGuard final : public Fsm {
   LogIndex durable_index() const override {
     return guard(*logger_, "durable_index", [&] { return inner_->durable_index(); });
   }
+  bool restore_detects_damage() const override {
+    return guard(*logger_, "restore_detects_damage",
+                 [&] { return inner_->restore_detects_damage(); });
+  }
 
  private:
   template <class F>

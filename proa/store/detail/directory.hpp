@@ -21,4 +21,8 @@ Result<void> read_padded(const File& file, std::uint64_t offset, std::span<std::
 /// bring back a part of it.
 Result<void> remove_large_file(FileSystem& files, const std::string& path);
 
+/// For a file that is read once and in order, after the read from `begin` to `end`. The next reads
+/// then use the same memory: on a virtual machine, fresh pages can cost more than the disk.
+void drop_read_pages(const File& file, std::uint64_t begin, std::uint64_t end);
+
 }  // namespace proa::store
