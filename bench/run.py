@@ -6,9 +6,9 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
-tail, server, etcd, pauses, start, restart, memory, restores, transfer and failover. Programs that are
-compared run in turn, so that other load affects all of them. --quick takes about a minute. --docs also writes
-tables, bars and a plot to docs/. The second line of options is for writes and machine; --against also
+tail, server, pipeline, etcd, pauses, start, restart, memory, restores, transfer and failover. Programs that
+are compared run in turn, so that other load affects all of them. --quick takes about a minute. --docs also
+writes tables, bars and a plot to docs/. The second line of options is for writes and machine; --against also
 measures the programs of another build. The exit status is 1 only if a command failed.
 """
 
@@ -24,6 +24,7 @@ import failover
 import large_snapshot
 import loads
 import long_log
+import long_pipeline
 import machine
 import memory
 import pauses
@@ -123,6 +124,14 @@ def measure_server(arguments):
              redis_benchmark.server_table(rates)], redis_benchmark.server_bars(rates))
 
 
+def measure_pipeline(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    if why := redis_benchmark.missing():
+        return [f"Long pipelines are skipped: {why}"], []
+    lengths, rounds = ((10_000,), 1) if arguments.quick else ((300_000, 3_000_000), 5)
+    with folder_for(arguments, "pipeline") as folder:
+        return [long_pipeline.measure(arguments.binaries / "proa", folder, lengths, rounds)], []
+
+
 def measure_etcd(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
     if not (arguments.binaries / "client_load").exists():
         return [], beside_etcd.etcd_bars(None)
@@ -203,9 +212,9 @@ def measure_failover(arguments):
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
          "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
-         "etcd": measure_etcd, "pauses": measure_pauses, "start": measure_start, "restart": measure_restart,
-         "memory": measure_memory, "restores": measure_restores, "transfer": measure_transfer,
-         "failover": measure_failover}
+         "pipeline": measure_pipeline, "etcd": measure_etcd, "pauses": measure_pauses, "start": measure_start,
+         "restart": measure_restart, "memory": measure_memory, "restores": measure_restores,
+         "transfer": measure_transfer, "failover": measure_failover}
 
 
 def parse_arguments():

@@ -29,6 +29,7 @@ class Transfer(NamedTuple):
 
 
 def seconds_of_copy(source: pathlib.Path, target: pathlib.Path) -> float:
+    subprocess.run(["cat", source], stdout=subprocess.DEVNULL, check=True)  # into the page cache
     began = time.monotonic()
     subprocess.run(["dd", f"if={source}", f"of={target}", "bs=2M", "oflag=direct", "conv=fsync",
                     "status=none"], check=True)
@@ -70,7 +71,7 @@ def measure(program: pathlib.Path, folder: pathlib.Path, mebibytes: int, rounds:
 
 
 def transfer_table(transfers: list[Transfer]) -> str:
-    names = ("the transfer begins: the leader has connected and checked its file",
+    names = ("it has restored its old snapshot, and the transfer begins",
              "the follower has stored the snapshot", "it has restored it",
              "for comparison, a copy of the file by `dd` alone")
     return table(("From the start of the follower until", "Seconds"),
