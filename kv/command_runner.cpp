@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "kv/decimal.hpp"
-#include "kv/detail/append.hpp"
 #include "kv/detail/table_reader.hpp"
 #include "kv/integer.hpp"
 #include "kv/limits.hpp"
@@ -150,6 +149,7 @@ StepReply CommandRunner::operator()(const QueryStep& step) {
     return reply;
   };
   StepReply reply = answer(work_left_, SetEscapes::before_a_match);
+  if (step.kind == QueryKind::range) range_copies_.unshare(std::get<SharedBytes>(reply));
   const std::string_view pattern = text_of(step.pattern);
   if (pattern.find('\\', pattern.find('[')) == std::string_view::npos) return reply;
   return answer(repeated_work_left_, SetEscapes::everywhere);
@@ -187,23 +187,19 @@ StepReply CommandRunner::operator()(const AddDecimalCommand& command) {
 
 StepReply CommandRunner::operator()(const SetRangeCommand& command) {
   const Table::Found old = find(command.key);
-  const std::string_view before =
-      old.item == nullptr ? std::string_view{} : text_of(old.item->value);
-  if (command.value.empty()) return static_cast<std::int64_t>(before.size());
+  const std::size_t before = old.item == nullptr ? 0 : old.item->value.size();
+  if (command.value.empty()) return static_cast<std::int64_t>(before);
   const bool is_too_long = command.offset > kValueBytesMax - command.value.size();
   if (is_too_long) return Refusal{kTooLong};
   const auto offset = static_cast<std::size_t>(command.offset);
-  const std::size_t bytes = std::max(before.size(), offset + command.value.size());
+  const std::size_t bytes = std::max(before, offset + command.value.size());
+  // All bytes count: whether they are copied differs between the servers.
   if (bytes > work_left_) return too_much_work();
   work_left_ -= bytes;
-  std::string value;
-  value.reserve(bytes);
-  value.append(before);
-  value.resize(bytes, '\0');
-  value.replace(offset, command.value.size(), text_of(command.value));
-  const auto length = static_cast<std::int64_t>(value.size());
-  put(command.key, SharedBytes::take(std::move(value)), old.deadline);
-  return length;
+  const SharedBytes none;
+  const SharedBytes& value = old.item == nullptr ? none : table_.value_to_overwrite(command.key);
+  put(command.key, overwrite(value, offset, command.value), old.deadline);
+  return static_cast<std::int64_t>(bytes);
 }
 
 StepReply CommandRunner::operator()(const RenameCommand& command) {

@@ -26,7 +26,7 @@ inline constexpr std::size_t kClearedKeysPerExpire = 1024;
 // One entry of the log or query must not keep others waiting for long.
 
 /// What all commands of a transaction may cost together, and a single query: steps that compare a
-/// key with a pattern, cells of LCS, bytes that SETRANGE and DUMP write, and kWorkPerKey for each
+/// key with a pattern, cells of LCS, the values of SETRANGE and DUMP, and kWorkPerKey for each
 /// key that a query looks at. A transaction has as much again for patterns with an escape in a set,
 /// which are matched twice.
 inline constexpr std::size_t kWorkMax = std::size_t{128} << 20;

@@ -135,10 +135,11 @@ std::optional<Reply> Store::answer(const Query& query, WallTime now) const {
 std::optional<Reply> Store::Reader::answer(const Query& query, WallTime now, std::size_t work_max) {
   if (state_.failure) return query_failed(*state_.failure);
   TableReader reader{state_.table, state_.log_time(), unix_time(now), ++state_.answers, work_max};
-  StepReply reply = reader.answer(query);
+  Reply reply = reply_of(reader.answer(query));
   work_ += work_max - reader.work_left() + query.keys.size() * kWorkPerKey;
   if (reader.needs_entry()) return std::nullopt;
-  return reply_of(std::move(reply));
+  if (query.kind == QueryKind::range) range_copies_.unshare(std::get<SharedBytes>(reply));
+  return reply;
 }
 
 void Store::update_figures(const State& state) {

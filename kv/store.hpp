@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kv/command.hpp"
+#include "kv/detail/edited_value.hpp"
 #include "kv/detail/prefetcher.hpp"
 #include "kv/detail/table.hpp"
 #include "kv/limits.hpp"
@@ -63,6 +64,7 @@ class Store final : public Fsm {
 
     const State& state_;
     std::size_t work_ = 0;
+    RangeCopies range_copies_{RangeCopies::kReaderBytesMax};
   };
 
   Store() = default;

@@ -66,6 +66,11 @@ Part& Table::writable(std::shared_ptr<Part>& part) {
   return *part;
 }
 
+const SharedBytes& Table::value_to_overwrite(ByteView key) {
+  PROA_ASSERT(find(key).item != nullptr);
+  return find_or_insert(KeyView{key}).item.value;
+}
+
 void Table::put(ByteView key, Item item, UnixTime deadline) {
   const KeyView wanted{key};
   const std::uint64_t bytes_before = bytes_;

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "kv/command.hpp"
+#include "kv/detail/edited_value.hpp"
 #include "kv/detail/table.hpp"
 #include "kv/limits.hpp"
 #include "kv/reply.hpp"
@@ -48,6 +49,7 @@ class CommandRunner {
   std::uint64_t queries_ = 0;
   std::size_t work_left_ = kWorkMax;
   std::size_t repeated_work_left_ = kWorkMax;  ///< for patterns that are matched a second time
+  RangeCopies range_copies_{RangeCopies::kEntryBytesMax};
 };
 
 }  // namespace proa::kv

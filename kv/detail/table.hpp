@@ -53,6 +53,9 @@ class Table {
 
   /// Also finds a key whose deadline has passed, until it is erased.
   Found find(ByteView key) const;
+  /// The key must exist. Copies its bucket if an open image shares that, so that the image counts
+  /// as an owner of the value.
+  const SharedBytes& value_to_overwrite(ByteView key);
   /// With UnixTime{} as its deadline the key does not expire.
   void put(ByteView key, Item item, UnixTime deadline = {});
   /// As put, for the many keys of a snapshot. Until end_load, the table has no other change and no

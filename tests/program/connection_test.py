@@ -96,6 +96,24 @@ class Memory(OneServer):
         if not os.environ.get("SANITIZERS"):  # they keep freed memory
             self.assertLess(self.peak_mebibytes() - before, 64)
 
+    def test_ranges_in_a_pipeline_keep_no_old_values(self) -> None:
+        self.other("SETRANGE", "large", 9_999_999, "x")
+        before = self.peak_mebibytes()
+        for length in (1, 100_000):
+            pair = [("SETRANGE", "large", 0, "y"), ("GETRANGE", "large", 0, length - 1)]
+            self.assertTrue(self.other.pipeline(pair * 50) == [10_000_000, "y".ljust(length, "\0")] * 50)
+        if not os.environ.get("SANITIZERS"):
+            self.assertLess(self.peak_mebibytes() - before, 64)
+
+    def test_setrange_does_not_change_a_reply_that_is_being_sent(self) -> None:
+        size = 20_000_000  # more than the sockets hold
+        self.other("SETRANGE", "large", size - 1, "a")
+        client = self.cluster.client("n1")
+        client.socket.sendall(b"GET large\r\n")
+        self.assertEqual(client.file.readline(), b"$%d\r\n" % size)
+        self.other("SETRANGE", "large", size - 1, "b")
+        self.assertEqual(client.file.read(size)[-1:], b"a")
+
 
 if __name__ == "__main__":
     PROGRAM = sys.argv.pop(1)
