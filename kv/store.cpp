@@ -41,6 +41,15 @@ bool is_version_2(ByteView command) {
   return static_cast<std::uint8_t>(command.front()) >= kCommandVersion2;
 }
 
+/// A search passes empty shards and copies keys. kWorkMax does not count that.
+std::size_t work_beside_the_limit(const Query& query, const Reply& reply) {
+  const bool is_keys = query.kind == QueryKind::matching;
+  if (is_keys && std::holds_alternative<Refusal>(reply)) return kMatchingBytesMax;
+  const bool searches =
+      is_keys || query.kind == QueryKind::scan || query.kind == QueryKind::random_key;
+  return searches ? kShards + encoded_bytes(reply) : 0;
+}
+
 /// Decodes the first few entries, and prefetches their keys.
 void decode_next(std::span<const Committed> entries, std::vector<Result<Command>>& commands,
                  Prefetcher& prefetcher) {
@@ -136,6 +145,7 @@ std::optional<Reply> Store::Reader::answer(const Query& query, WallTime now, std
   if (state_.failure) return query_failed(*state_.failure);
   TableReader reader{state_.table, state_.log_time(), unix_time(now), ++state_.answers, work_max};
   Reply reply = reply_of(reader.answer(query));
+  if (reader.work_left() > 0) work_ += work_beside_the_limit(query, reply);
   work_ += work_max - reader.work_left() + query.keys.size() * kWorkPerKey;
   if (reader.needs_entry()) return std::nullopt;
   if (query.kind == QueryKind::range) range_copies_.unshare(std::get<SharedBytes>(reply));

@@ -95,7 +95,7 @@ void RaftReplica::answer_from_store(PendingReads reads, WallTime now) {
     Answers answers = {};
   };
   const auto step = std::make_shared<Step>(Step{.reads = std::move(reads)});
-  auto read = [step, now](kv::Store::Reader reader) {
+  auto read = [step, now](kv::Store::Reader& reader) {
     step->answers = answer_some(reader, step->reads.batch, now, step->reads.copied_bytes);
   };
   auto done = [weak = weak_from_this(), step, now](const Result<void>& ran) {
@@ -200,7 +200,7 @@ void RaftReplica::answer_forwarded(LogIndex index, ForwardedRead read, CallRespo
   std::size_t work_max = 0;
   for (const kv::Query& query : read.queries)
     work_max += kv::work_max_of(query);
-  auto answer_them = [answer, now, queries = std::move(read.queries)](kv::Store::Reader reader) {
+  auto answer_them = [answer, now, queries = std::move(read.queries)](kv::Store::Reader& reader) {
     answer->replies = answer_all(reader, queries, now);
   };
   auto done = [weak = weak_from_this(), answer,

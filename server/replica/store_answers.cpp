@@ -12,7 +12,7 @@ constexpr std::size_t kForwardedRepliesBytesMax = std::size_t{1} << 20;
 
 }  // namespace
 
-Answers answer_some(kv::Store::Reader reader, const std::vector<Read>& batch, WallTime now,
+Answers answer_some(kv::Store::Reader& reader, const std::vector<Read>& batch, WallTime now,
                     std::size_t copied_bytes) {
   Answers answers{.copied_bytes = copied_bytes};
   for (const Read& read : batch) {
@@ -33,7 +33,7 @@ Answers answer_some(kv::Store::Reader reader, const std::vector<Read>& batch, Wa
   return answers;
 }
 
-std::optional<std::vector<kv::Reply>> answer_all(kv::Store::Reader reader,
+std::optional<std::vector<kv::Reply>> answer_all(kv::Store::Reader& reader,
                                                  const std::vector<kv::Query>& queries,
                                                  WallTime now) {
   std::vector<kv::Reply> replies;

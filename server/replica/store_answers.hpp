@@ -29,12 +29,12 @@ struct Answers {
 };
 
 /// `copied_bytes`: those of the last step.
-Answers answer_some(kv::Store::Reader reader, const std::vector<Read>& batch, WallTime now,
+Answers answer_some(kv::Store::Reader& reader, const std::vector<Read>& batch, WallTime now,
                     std::size_t copied_bytes);
 
 /// For a follower. std::nullopt: one step or one message is too small for all replies, or a query
 /// needs an ExpireCommand.
-std::optional<std::vector<kv::Reply>> answer_all(kv::Store::Reader reader,
+std::optional<std::vector<kv::Reply>> answer_all(kv::Store::Reader& reader,
                                                  const std::vector<kv::Query>& queries,
                                                  WallTime now);
 

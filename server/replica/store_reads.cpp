@@ -7,6 +7,31 @@
 #include "server/replica/store_answers.hpp"
 
 namespace proa::server {
+namespace {
+
+/// Jobs of one step with a query such as SCAN, whose work is known only afterwards.
+constexpr std::size_t kUnknownJobsMax = 64;
+
+std::size_t planned_work(const StoreReads::Job& job) {
+  return job.work_max >= kv::kWorkMax ? kStepWorkMax / kUnknownJobsMax : job.work_max;
+}
+
+}  // namespace
+
+struct StoreReads::Step {
+  std::vector<Job> jobs = {};
+  std::size_t jobs_read = 0;
+
+  /// On the lane.
+  void read(const kv::Store& store) {
+    for (std::size_t work = 0; jobs_read < jobs.size() && work < kStepWorkMax; ++jobs_read) {
+      store.read([&](kv::Store::Reader reader) {
+        jobs[jobs_read].read(reader);
+        work += reader.work();
+      });
+    }
+  }
+};
 
 StoreReads::StoreReads(std::shared_ptr<Runtime> runtime, std::shared_ptr<const kv::Store> store,
                        OnLane on_lane)
@@ -33,25 +58,27 @@ bool StoreReads::try_on_loop(Job& job) {
 
 void StoreReads::start_step() {
   if (is_on_lane_ || waiting_.empty()) return;
-  const auto step = std::make_shared<std::vector<Job>>();
+  const auto step = std::make_shared<Step>();
   std::size_t work = 0;
   do {
-    work += waiting_.front().work_max;
-    step->push_back(std::move(waiting_.front()));
+    work += planned_work(waiting_.front());
+    step->jobs.push_back(std::move(waiting_.front()));
     waiting_.pop_front();
-  } while (!waiting_.empty() && work + waiting_.front().work_max <= kStepWorkMax);
+  } while (!waiting_.empty() && work + planned_work(waiting_.front()) <= kStepWorkMax);
   is_on_lane_ = true;
   on_lane_(
-      [store = store_, step] {
-        for (Job& job : *step)
-          store->read([&](kv::Store::Reader reader) { job.read(reader); });
-      },
-      [self = shared_from_this(), step](const Result<void>& ran) {
-        for (Job& job : *step)
-          std::exchange(job.done, {})(ran);
-        self->is_on_lane_ = false;
-        self->start_step();
-      });
+      [store = store_, step] { step->read(*store); },
+      [self = shared_from_this(), step](const Result<void>& ran) { self->end_step(*step, ran); });
+}
+
+void StoreReads::end_step(Step& step, const Result<void>& ran) {
+  // After an error the lane may still read, so all jobs stay in the step and fail.
+  for (; ran && step.jobs.size() > step.jobs_read; step.jobs.pop_back())
+    waiting_.push_front(std::move(step.jobs.back()));
+  for (Job& job : step.jobs)
+    std::exchange(job.done, {})(ran);
+  is_on_lane_ = false;
+  start_step();
 }
 
 }  // namespace proa::server

@@ -11,7 +11,8 @@ namespace proa::server {
 
 /// Decides where and when the store is read. The loop sends the heartbeats, so it does only
 /// kStepWorkMax in a turn and never waits for the store. The other jobs go to the fsm lane in their
-/// order, one step at a time, so that commands are applied in between. Threads: the loop.
+/// order, one step at a time, so that commands are applied in between. A step ends with the job
+/// that reaches kStepWorkMax. Threads: the loop.
 class StoreReads : public std::enable_shared_from_this<StoreReads> {
  public:
   using Done = Fn<void(Result<void>)>;
@@ -20,7 +21,7 @@ class StoreReads : public std::enable_shared_from_this<StoreReads> {
 
   struct Job {
     std::size_t work_max = 0;  ///< see kv::work_max_of
-    Fn<void(kv::Store::Reader)> read = {};
+    Fn<void(kv::Store::Reader&)> read = {};
     /// May run inside add. After an error of OnLane, `read` may still run.
     Done done = {};
   };
@@ -30,8 +31,11 @@ class StoreReads : public std::enable_shared_from_this<StoreReads> {
   void add(Job job);
 
  private:
+  struct Step;
+
   bool try_on_loop(Job& job);
   void start_step();
+  void end_step(Step& step, const Result<void>& ran);
 
   std::shared_ptr<Runtime> runtime_;
   std::shared_ptr<const kv::Store> store_;

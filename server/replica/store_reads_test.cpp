@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "kv/detail/test_support.hpp"
 #include "proa/testing/sim/sim_runtime.hpp"
 #include "server/replica/store_answers.hpp"
 
@@ -23,7 +24,11 @@ struct StoreReadsTest : ::testing::Test {
     in_one_turn([&] {
       for (const char name : names) {
         reads->add({.work_max = work,
-                    .read = [this, name](kv::Store::Reader) { read += name; },
+                    .read =
+                        [this, name](kv::Store::Reader& reader) {
+                          read += name;
+                          EXPECT_TRUE(reader.answer(query, {}));
+                        },
                     .done = [this, name](const Result<void>& ran) { done += ran ? name : '!'; }});
       }
     });
@@ -41,8 +46,10 @@ struct StoreReadsTest : ::testing::Test {
   std::vector<std::pair<Fn<void()>, StoreReads::Done>> steps = {};  ///< on the lane
   std::string read = {};
   std::string done = {};
-  std::shared_ptr<StoreReads> reads = std::make_shared<StoreReads>(
-      runtime, std::make_shared<kv::Store>(), [this](Fn<void()> task, StoreReads::Done ended) {
+  kv::Query query = {.kind = kv::QueryKind::matching};  ///< of each job
+  std::shared_ptr<kv::Store> store = std::make_shared<kv::Store>();
+  std::shared_ptr<StoreReads> reads =
+      std::make_shared<StoreReads>(runtime, store, [this](Fn<void()> task, StoreReads::Done ended) {
         steps.emplace_back(std::move(task), std::move(ended));
       });
 };
@@ -67,6 +74,29 @@ TEST_F(StoreReadsTest, LongJobsGoToTheLaneOneByOneAlsoAfterAnError) {
   run_step();
   EXPECT_EQ(done, "a!c");
   EXPECT_TRUE(steps.empty());
+}
+
+TEST_F(StoreReadsTest, JobsThatTurnOutToBeShortShareAStep) {
+  add("abcdef", kv::work_max_of(query));
+  run_step();
+  run_step();
+  EXPECT_EQ(done, "abcdef");
+}
+
+TEST_F(StoreReadsTest, AStepEndsWithTheJobThatReachesItsWorkAndTheOthersKeepTheirOrder) {
+  for (std::size_t key = 0; key < kStepWorkMax / 2 / kv::kKeyBytesMax; ++key) {
+    const std::string text(kv::kKeyBytesMax, static_cast<char>('a' + key));
+    kv::apply(*store, kv::SetCommand{.key = view_of(text), .value = view_of("v")});
+  }
+  add("abcdef", kv::work_max_of(query));
+  run_step();
+  add("g", kv::work_max_of(query));
+  run_step();
+  EXPECT_EQ(done, "abc");
+  run_step();
+  EXPECT_EQ(read, "abcde");
+  run_step(fail(Errc::busy, "too many reads"));
+  EXPECT_EQ(done, "abcde!!");
 }
 
 }  // namespace
