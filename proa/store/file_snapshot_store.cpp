@@ -306,7 +306,8 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
 FileSnapshotStore::FileSnapshotStore(std::shared_ptr<FileSystem> files,
                                      const std::string& directory, FileSnapshotOptions options)
     : folder_(std::make_shared<Folder>(std::move(files), directory, options.retain)),
-      unix_milliseconds_(std::move(options.unix_milliseconds)) {}
+      unix_milliseconds_(std::move(options.unix_milliseconds)),
+      checks_small_states_late_(options.checks_small_states_late) {}
 
 FileSnapshotStore::~FileSnapshotStore() = default;
 
@@ -365,7 +366,7 @@ Result<OpenSnapshot> FileSnapshotStore::open(const std::string& id) const {
 }
 
 Result<OpenSnapshot> FileSnapshotStore::open_with_late_check(const std::string& id) const {
-  return open_state(id, kLateCheckBytesMin);
+  return open_state(id, checks_small_states_late_ ? 1 : kLateCheckBytesMin);
 }
 
 Result<OpenSnapshot> FileSnapshotStore::open_state(const std::string& id,

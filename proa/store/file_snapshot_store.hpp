@@ -13,6 +13,8 @@ struct FileSnapshotOptions {
   std::size_t retain = 2;  ///< newest snapshots to keep; at least 1
   /// Milliseconds since 1970, for the names. Without it names count from 1.
   Fn<std::int64_t()> unix_milliseconds = {};
+  /// For tests: a small state gets a late check too, see FileSnapshotStore::kLateCheckBytesMin.
+  bool checks_small_states_late = false;
 };
 
 /// Snapshots in the directory layout of hashicorp/raft's FileSnapshotStore: either program reads
@@ -47,6 +49,7 @@ class FileSnapshotStore final : public SnapshotStore {
 
   std::shared_ptr<Folder> folder_;
   Fn<std::int64_t()> unix_milliseconds_;
+  bool checks_small_states_late_;
 };
 
 }  // namespace proa

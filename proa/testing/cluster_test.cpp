@@ -259,6 +259,24 @@ TEST(Cluster, FindsARestoreThatKeepsTheOldState) {
             std::string::npos);
 }
 
+template <bool kUsesFirstPiece>
+struct DetectsDamage : Text {
+  bool restore_detects_damage() const override { return true; }
+  Result<void> restore(ByteSource& source) override {
+    if (!kUsesFirstPiece) return Text::restore(source);
+    std::vector<std::byte> piece(1 << 16);
+    PROA_TRY(const std::size_t count, source.read(piece));
+    text = text_of(ByteView{piece}.first(count));
+    PROA_TRY(source.read(piece));  // the end
+    return {};
+  }
+};
+
+TEST(Cluster, FindsAFailedRestoreThatChangesTheStateAgainstItsPromise) {
+  EXPECT_EQ(found_by<DetectsDamage<false>>(Preset::calm, 3), "");
+  EXPECT_NE(found_by<DetectsDamage<true>>(Preset::calm, 3).find("after damage"), std::string::npos);
+}
+
 struct NeedsTheIndex : Text {
   Result<void> restore(ByteSource&) override { return fail(Errc::corrupt, "without an index"); }
   Result<void> restore(ByteSource& source, LogIndex) override { return Text::restore(source); }

@@ -88,8 +88,27 @@ void Replicas::compare_snapshot(std::size_t server, LogIndex after, ByteView sna
   if (!state || !known_.contains(after)) return;
   check(after, *state, "a new state machine, which restored a snapshot of " + name_of(server),
         after);
-  if (earliest_ && earliest_->after < after) return check_replaces(*fresh, next(after));
+  if (earliest_ && earliest_->after < after) {
+    check_survives_damage(*fresh, *state, next(after));
+    return check_replaces(*fresh, next(after));
+  }
   earliest_ = Snapshot{.after = after, .bytes = std::string{text_of(snapshot)}};
+}
+
+/// If the restore of a damaged snapshot succeeds, a server sees the damage itself and puts the
+/// state back.
+void Replicas::check_survives_damage(Fsm& used, const std::string& state, LogIndex last) {
+  const std::string& snapshot = earliest_->bytes;
+  if (!used.restore_detects_damage() || snapshot.empty()) return;
+  const std::size_t damaged = hash_of(to_string(last)) % snapshot.size();
+  if (restore_damaged(used, snapshot, damaged, last)) return;
+  const std::string left = state_of(used).value_or("");
+  if (left == state) return;
+  violated_(
+      "snapshots: Fsm::restore_detects_damage says that a failed restore changes nothing, but "
+      "after damage at byte " +
+      std::to_string(damaged) + "\n  the state machine has another state than\n  before; " +
+      difference(left, state));
 }
 
 /// As Raft::restore does with a backup: an earlier state gets a later index.

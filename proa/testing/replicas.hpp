@@ -60,6 +60,7 @@ class Replicas {
 
   std::optional<std::string> state_of(Fsm& fsm);
   void check(LogIndex after, const std::string& state, const std::string& who, LogIndex agreed);
+  void check_survives_damage(Fsm& used, const std::string& state, LogIndex last);
   void check_replaces(Fsm& used, LogIndex last);
   void remember(LogIndex after, std::string state, std::string who);
 

@@ -57,6 +57,7 @@ class Campaign {
     world.cluster.make_fsm = [this](std::size_t server) {
       auto fsm = std::make_shared<AppendFsm>(oracle_, plan_.ballast_bytes, storage_of(server));
       fsm->fail_if([this, server](AppendFsm::Step step) { return fails(server, step); });
+      if (plan_.cluster.late_checks) fsm->detect_damage();
       return fsm;
     };
     return world;

@@ -203,7 +203,7 @@ Result<void> AppendFsm::restore(ByteSource& source) {
   if (!std::exchange(has_failed_to_restore_, false) && stored.last_applied != 0 &&
       fails_(Step::restore)) {
     has_failed_to_restore_ = true;
-    state_ = {};
+    if (!detects_damage_) state_ = {};
     return fail(Errc::corrupt, "the state machine refuses the snapshot");
   }
   state_ = {.count = stored.count, .chain = stored.chain};

@@ -78,6 +78,8 @@ class AppendFsm final : public Fsm {
   /// `restore`: of a leader's snapshot. It leaves a wrong state, and the next restore succeeds.
   enum class Step : std::uint8_t { snapshot, write, restore };
   void fail_if(std::function<bool(Step)> fails) { fails_ = std::move(fails); }
+  /// A failed restore then leaves the state as it is.
+  void detect_damage() { detects_damage_ = true; }
 
   void apply(std::span<const Committed> batch, Responses& responses) override;
   Result<std::unique_ptr<Snapshot>> snapshot() override;
@@ -85,6 +87,7 @@ class AppendFsm final : public Fsm {
   Result<void> restore(ByteSource& source, LogIndex last) override;
   void configuration_committed(LogIndex index, const Configuration&) override { changed(index); }
   LogIndex durable_index() const override { return storage_ ? storage_->durable : LogIndex{}; }
+  bool restore_detects_damage() const override { return detects_damage_; }
 
   /// The content of a snapshot of this state.
   static std::vector<std::byte> snapshot_of(const Appended& state, std::size_t ballast_bytes);
@@ -103,6 +106,7 @@ class AppendFsm final : public Fsm {
   std::size_t ballast_bytes_;
   Storage* storage_;
   std::function<bool(Step)> fails_ = [](Step) { return false; };
+  bool detects_damage_ = false;
   bool has_failed_to_restore_ = false;
   std::uint64_t calls_ = 0;
   Appended state_ = {};

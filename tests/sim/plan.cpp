@@ -53,6 +53,7 @@ void draw_use(Choices random, Plan& plan) {
   const bool forwards = random.percent(30);
   plan.cluster.config.forward_to_leader = forwards && plan.cluster.wire == testing::Wire::bytes;
   plan.cluster.small_rounds = random.percent(30);
+  plan.cluster.late_checks = random.percent(50);
 }
 
 }  // namespace

@@ -22,6 +22,7 @@ struct Setting {
   std::uint64_t seed = 1;
   testing::Wire wire = testing::Wire::bytes;
   std::size_t founders = 3;
+  bool late_checks = false;
 };
 
 /// Three servers that keep no entries before a snapshot, so a server that lags behind needs the
@@ -39,6 +40,7 @@ struct Trio {
     options.seed = setting.seed;
     options.wire = setting.wire;
     options.founders = setting.founders;
+    options.late_checks = setting.late_checks;
     options.config.trailing_logs = 0;
     options.config.snapshot_threshold = 20;
     options.config.snapshot_interval = 100ms;
@@ -205,15 +207,17 @@ TEST_P(Snapshots, SurviveAPowerCutAtEveryStepOfAnInstallation) {
 
 // No other snapshot is due, because there are no more writes.
 TEST_P(Snapshots, AreTakenAnewWhenAFollowerNeedsOneAndNoneCanBeRead) {
-  Trio trio{GetParam()};
-  const std::size_t late = trio.follower();
-  trio.cluster.crash(late, Crash::process);
-  trio.leave_behind(late);
-  trio.cluster.run_for(1s);
-  trio.corrupt_snapshots(*trio.cluster.leader());
-  trio.cluster.start(late);
-  trio.wait_until_equal();
-  EXPECT_EQ(trio.counters().snapshots_installed, 1U);
+  for (const bool late_checks : {false, true}) {
+    Trio trio{{.seed = GetParam().seed, .wire = GetParam().wire, .late_checks = late_checks}};
+    const std::size_t late = trio.follower();
+    trio.cluster.crash(late, Crash::process);
+    trio.leave_behind(late);
+    trio.cluster.run_for(1s);
+    trio.corrupt_snapshots(*trio.cluster.leader());
+    trio.cluster.start(late);
+    trio.wait_until_equal();
+    EXPECT_EQ(trio.counters().snapshots_installed, 1U);
+  }
 }
 
 // Goal: a follower recovers when the leader crashes in the middle of a snapshot transfer. Method:

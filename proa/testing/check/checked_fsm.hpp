@@ -47,6 +47,7 @@ class CheckedFsm final : public Fsm {
     inner_->configuration_committed(index, configuration);
   }
   LogIndex durable_index() const override { return inner_->durable_index(); }
+  bool restore_detects_damage() const override { return inner_->restore_detects_damage(); }
   Fsm& inner() { return *inner_; }
 
  private:

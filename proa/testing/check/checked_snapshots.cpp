@@ -82,6 +82,12 @@ Result<OpenSnapshot> CheckedSnapshotStore::open(const std::string& id) const {
   return snapshot;
 }
 
+Result<OpenSnapshot> CheckedSnapshotStore::open_with_late_check(const std::string& id) const {
+  PROA_TRY(OpenSnapshot snapshot, inner_->open_with_late_check(id));
+  invariants_->snapshot_opened(server_, snapshot.meta);
+  return snapshot;
+}
+
 Result<void> CheckedSnapshotStore::remove(const std::string& id) {
   invariants_->snapshot_removal_begins(server_);
   PROA_TRY(inner_->remove(id));

@@ -32,6 +32,7 @@ class CheckedSnapshotStore final : public SnapshotStore {
   Result<std::unique_ptr<SnapshotSink>> create(const SnapshotMeta& meta) override;
   Result<std::vector<SnapshotMeta>> list() const override;
   Result<OpenSnapshot> open(const std::string& id) const override;
+  Result<OpenSnapshot> open_with_late_check(const std::string& id) const override;
   Result<void> remove(const std::string& id) override;
 
  private:

@@ -8,10 +8,12 @@ namespace {
 
 class MemorySource final : public ByteSource {
  public:
-  explicit MemorySource(ByteView bytes) : rest_(bytes) {}
+  MemorySource(ByteView bytes, bool is_damaged) : rest_(bytes), is_damaged_(is_damaged) {}
 
   Result<std::size_t> read(std::span<std::byte> buffer) override {
-    const std::size_t count = std::min(buffer.size(), rest_.size());
+    if (is_damaged_ && rest_.size() == 1)
+      return fail(Errc::corrupt, "the state does not match its checksum");
+    const std::size_t count = std::min(buffer.size(), rest_.size() - (is_damaged_ ? 1 : 0));
     if (count > 0) std::memcpy(buffer.data(), rest_.data(), count);
     rest_ = rest_.subspan(count);
     return count;
@@ -19,6 +21,7 @@ class MemorySource final : public ByteSource {
 
  private:
   ByteView rest_;
+  bool is_damaged_;
 };
 
 }  // namespace
@@ -32,7 +35,13 @@ std::optional<std::string> snapshot_of(Fsm& fsm) {
 }
 
 Result<void> restore_from(Fsm& fsm, ByteView snapshot, LogIndex last) {
-  MemorySource source{snapshot};
+  MemorySource source{snapshot, false};
+  return fsm.restore(source, last);
+}
+
+Result<void> restore_damaged(Fsm& fsm, std::string snapshot, std::size_t damaged, LogIndex last) {
+  snapshot[damaged] = static_cast<char>(~snapshot[damaged]);
+  MemorySource source{view_of(snapshot), true};
   return fsm.restore(source, last);
 }
 

@@ -27,5 +27,7 @@ class MemorySink final : public SnapshotSink {
 /// Empty if the state machine cannot take a snapshot.
 std::optional<std::string> snapshot_of(Fsm& fsm);
 Result<void> restore_from(Fsm& fsm, ByteView snapshot, LogIndex last = {});
+/// As with a late check: the byte at `damaged` is wrong, and the read of the last byte fails.
+Result<void> restore_damaged(Fsm& fsm, std::string snapshot, std::size_t damaged, LogIndex last);
 
 }  // namespace proa::testing

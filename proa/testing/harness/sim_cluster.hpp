@@ -85,6 +85,7 @@ struct SimClusterOptions {
   /// A leader may split rounds from 2 open commands on, ends a round at 16 KiB, and writes while it
   /// sends from 512 bytes on. So a light load reaches the code for heavy ones.
   bool small_rounds = false;
+  bool late_checks = false;  ///< FileSnapshotOptions::checks_small_states_late
 };
 
 /// How a process ends.

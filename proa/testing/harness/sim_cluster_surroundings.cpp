@@ -47,7 +47,7 @@ void SimCluster::step_wall_clock(std::size_t server, Duration by) {
 }
 
 FileSnapshotOptions SimCluster::snapshot_options(const SimRuntime& runtime) const {
-  FileSnapshotOptions options;
+  FileSnapshotOptions options{.checks_small_states_late = options_.late_checks};
   if (!options_.snapshots_named_by_time) return options;
   options.unix_milliseconds = [&runtime] {
     const WallTime now = runtime.wall_clock();
