@@ -1,4 +1,5 @@
 """What happens to a cluster of hashicorp/raft and Proa servers. Each phase adds its rows."""
+import pathlib
 import shutil
 import threading
 
@@ -139,6 +140,34 @@ def phase_installs(cluster, rows, wanted=INSTALLS_PER_KIND):
             if late.status()["installs"] > 0 and now and now.kind == other:
                 done += 1
         rows.append((f"snapshot of a {other} leader installed on a {kind} server", done, wanted))
+
+
+def take_damaged_snapshot(peer, index):
+    """The wrong byte is in a key, so only the checksum shows it."""
+    wait_for(f"{peer.name} to apply the writes", lambda: (peer.status() or {}).get("applied", 0) >= index)
+    wait_for(f"a snapshot of {peer.name}", lambda: (peer.ask("snapshot") or {}).get("ok"))
+    for state in pathlib.Path(peer.directory).glob("snapshots/*/state.bin"):
+        state.write_bytes(state.read_bytes().replace(b"kkkk", b"kkkx", 1))
+
+
+def phase_damaged_snapshot(cluster, rows):
+    """A Proa leader finds damage in a large snapshot only while it sends it to a Go follower."""
+    prefix, writes = "k" * 10_000, 600  # more than FileSnapshotStore::kLateCheckBytesMin
+    cluster.commit_through("cpp", TRAILING)
+    [late] = cluster.of_kind("go")
+    late.kill()
+    leader = cluster.wait_leader()
+    acknowledged = (leader.ask(f"load {prefix} {writes} 32") or {}).get("acked", [])
+    if len(acknowledged) < writes:
+        raise Failed(f"{leader.name} has acknowledged {len(acknowledged)} of {writes} writes")
+    cluster.acked += [(f"{prefix}-{number}", str(number)) for number in acknowledged]
+    for peer in cluster.of_kind("cpp"):  # either of them may lead later
+        take_damaged_snapshot(peer, leader.status()["applied"])
+    cluster.restart(late)
+    cluster.settle()
+    log = pathlib.Path(cluster.log.name).read_text(errors="replace")
+    rows.append(("damaged snapshots that a go server has discarded",
+                 log.count("failed to receive whole snapshot"), 1))
 
 
 def one_term(cluster):

@@ -62,6 +62,7 @@ def scenarios(args):
     all_go = ("go", "go", "go")
     found = [("faults", faults, args.go_peer, mixed),
              ("long term", phases.phase_repair_after_a_long_term, args.go_peer, mixed),
+             ("damaged snapshot", phases.phase_damaged_snapshot, args.go_peer, mixed),
              ("migration", migration.there_and_back, args.go_peer, all_go)]
     for named in args.old_go_peer:
         version, _, program = named.partition("=")
