@@ -88,6 +88,22 @@ TEST(SimDisk, UndoesOnlyDamageThatWasNotOverwritten) {
   EXPECT_EQ(content, "sound and new");
 }
 
+TEST(SimDisk, AlsoUndoesDamageThatWasSetAside) {
+  const auto disk = std::make_shared<SimDisk>(SimDiskOptions{}, 1);
+  SimFileSystem files{disk};
+  const auto file = files.open("/a", OpenMode::create).value();
+  ASSERT_TRUE(file->write_at(0, view_of("sound")));
+  ASSERT_TRUE(file->sync());
+  ASSERT_TRUE(disk->damage("/a", 0, view_of("xx")));
+  disk->set_damage_aside();
+  EXPECT_FALSE(disk->is_damaged());
+  ASSERT_TRUE(disk->damage("/a", 1, view_of("yy")));
+  disk->undo_damage();
+  std::string content(5, ' ');
+  ASSERT_TRUE(file->read_at(0, std::as_writable_bytes(std::span{content})));
+  EXPECT_EQ(content, "sound");
+}
+
 TEST(SimDisk, CanReturnTheContentBeforeTheLatestDurableWrite) {
   const auto disk = std::make_shared<SimDisk>(kKeepsOlder, 1);
   SimFileSystem files{disk};

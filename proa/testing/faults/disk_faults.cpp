@@ -142,7 +142,8 @@ void DiskFaults::make_corruption(DiskTrouble trouble, std::size_t server) {
   if (onto.empty() || (is_astray && from.empty())) return;
   SimDisk& disk = cluster_.disk(server);
   corruptions_[server].has_older |= disk.is_damaged();
-  disk.forget_damage();  // in a snapshot that a newer one has replaced
+  // It is in an older snapshot, which the server needs again if it removes the newer one.
+  disk.set_damage_aside();
   const DiskPlace& place = onto[onto_number % onto.size()];
   const bool is_made = is_astray  ? misdirect(disk, place, from[from_number % from.size()], random_)
                        : is_stale ? make_stale(disk, place, random_)

@@ -337,10 +337,18 @@ bool SimDisk::is_there(const Damage& damage) {
 }
 
 bool SimDisk::is_damaged() const {
-  return std::any_of(damages_.begin(), damages_.end(), &SimDisk::is_there);
+  return std::ranges::any_of(
+      damages_, [](const Damage& damage) { return !damage.is_aside && is_there(damage); });
+}
+
+void SimDisk::set_damage_aside() {
+  std::erase_if(damages_, [](const Damage& damage) { return !is_there(damage); });
+  for (Damage& damage : damages_)
+    damage.is_aside = true;
 }
 
 void SimDisk::undo_damage() {
+  std::ranges::reverse(damages_);  // later damage may cover earlier damage
   for (const Damage& damage : std::exchange(damages_, {})) {
     if (!is_there(damage)) continue;
     const auto file = damage.file.lock();

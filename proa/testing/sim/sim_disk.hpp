@@ -132,6 +132,7 @@ class SimDisk {
   /// Restores the content that is still damaged, as from a backup.
   void undo_damage();
   void forget_damage() { damages_.clear(); }  ///< is_damaged() and undo_damage() ignore it then
+  void set_damage_aside();                    ///< only is_damaged() ignores it then
   /// Visits the files in the page cache, by path.
   void for_each_file(
       const std::function<void(const std::string& path, const SimInode& file)>& visit) const;
@@ -202,6 +203,7 @@ class SimDisk {
     std::uint64_t offset = 0;
     std::vector<std::byte> bytes = {};
     std::vector<std::byte> before = {};
+    bool is_aside = false;
   };
   static bool is_in(const Damage& damage, const SharedContent& content);
   static bool is_there(const Damage& damage);
