@@ -88,7 +88,7 @@ def proa_servers(program: pathlib.Path, folder: pathlib.Path, size: int) -> Iter
 
 def requests_per_second(port: int, test: Test, requests: int) -> float:
     done = subprocess.run(["redis-benchmark", "-h", "127.0.0.1", "-p", str(port), "-c", str(CLIENTS),
-                           "-n", str(requests), *test.words, "--csv"],
+                           "-n", str(requests), "--csv", *test.words],
                           check=True, stdout=subprocess.PIPE, text=True)
     rows = list(csv.DictReader(done.stdout.splitlines()))
     if len(rows) != 1:
@@ -124,7 +124,7 @@ def measure(program: pathlib.Path, folder: pathlib.Path, rounds: int, share_of_r
 
 
 def server_table(rates: Rates) -> str:
-    return table(("redis-benchmark, 50 clients", *rates["SET"]),
+    return table(("redis-benchmark, 50 clients", *next(iter(rates.values()))),
                  [(name, *(f"{statistics.median(of[server]):,.0f}" for server in of))
                   for name, of in rates.items()])
 

@@ -6,10 +6,10 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
-tail, server, pipeline, etcd, pauses, start, restart, memory, restores, transfer and failover. Programs that
-are compared run in turn, so that other load affects all of them. --quick takes about a minute. --docs also
-writes tables, bars and a plot to docs/. The second line of options is for writes and machine; --against also
-measures the programs of another build. The exit status is 1 only if a command failed.
+tail, server, commands, pipeline, etcd, pauses, start, restart, memory, restores, transfer and failover.
+Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
+--docs also writes tables, bars and a plot to docs/. The second line of options is for writes and machine;
+--against also measures the programs of another build. The exit status is 1 only if a command failed.
 """
 
 import argparse
@@ -27,6 +27,7 @@ import long_log
 import long_pipeline
 import machine
 import memory
+import other_commands
 import pauses
 import plot
 import redis_benchmark
@@ -124,6 +125,15 @@ def measure_server(arguments):
              redis_benchmark.server_table(rates)], redis_benchmark.server_bars(rates))
 
 
+def measure_commands(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    if why := redis_benchmark.missing():
+        return [f"Other commands are skipped: {why}"], []
+    rounds, share = (1, 0.05) if arguments.quick else (9, 1.0)
+    with folder_for(arguments, "commands") as folder:
+        rates = other_commands.measure(arguments.binaries / "proa", folder, rounds, share)
+    return [f"Requests a second, median of {rounds}:", redis_benchmark.server_table(rates)], []
+
+
 def measure_pipeline(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
     if why := redis_benchmark.missing():
         return [f"Long pipelines are skipped: {why}"], []
@@ -212,9 +222,10 @@ def measure_failover(arguments):
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
          "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
-         "pipeline": measure_pipeline, "etcd": measure_etcd, "pauses": measure_pauses, "start": measure_start,
-         "restart": measure_restart, "memory": measure_memory, "restores": measure_restores,
-         "transfer": measure_transfer, "failover": measure_failover}
+         "commands": measure_commands, "pipeline": measure_pipeline, "etcd": measure_etcd,
+         "pauses": measure_pauses, "start": measure_start, "restart": measure_restart,
+         "memory": measure_memory, "restores": measure_restores, "transfer": measure_transfer,
+         "failover": measure_failover}
 
 
 def parse_arguments():
