@@ -53,25 +53,27 @@ void CommandForwarder::route(std::vector<Proposal>& proposals) {
   const bool leads = around_.core.leads();
   if (leads ? queue_.idle() : proposals.empty()) return;
   if (leads && !leads_) queue_.begin_attempt();
+  const Instant now = parts_.runtime->now();
   std::vector<Proposal> own;
   for (Proposal& proposal : proposals) {
     if (proposal.is_forwarded) {
       own.push_back(std::move(proposal));
     } else {
-      add(std::move(proposal));
+      add(std::move(proposal), now);
     }
   }
   if (leads) {
-    for (CommandQueue::Command& command : take_ready(parts_.runtime->now())) {
+    for (CommandQueue::Command& command : take_ready(now)) {
       bytes_ -= command.proposal.bytes();
       queue_.ended(command, true);
       own.push_back(std::move(command.proposal));
     }
   }
-  proposals = std::move(own);
+  // The inbox uses the memory of `proposals` again.
+  proposals.assign(std::move_iterator{own.begin()}, std::move_iterator{own.end()});
 }
 
-void CommandForwarder::add(Proposal proposal) {
+void CommandForwarder::add(Proposal proposal, Instant now) {
   const std::size_t bytes = proposal.bytes();
   if (open() >= parts_.requests_max ||
       bytes > parts_.bytes_max - std::min(bytes_, parts_.bytes_max)) {
@@ -80,7 +82,7 @@ void CommandForwarder::add(Proposal proposal) {
                            "inbox_bytes_max); try again later"));
   }
   bytes_ += bytes;
-  queue_.add(std::move(proposal), parts_.runtime->now() + parts_.leader_wait);
+  queue_.add(std::move(proposal), now + parts_.leader_wait);
 }
 
 bool CommandForwarder::take_refused(Proposal& proposal, const Error& why) {
@@ -88,7 +90,7 @@ bool CommandForwarder::take_refused(Proposal& proposal, const Error& why) {
       why.code == Errc::not_leader || why.code == Errc::leadership_transfer_in_progress;
   if (!may_pass || proposal.is_forwarded) return false;
   pause(why);
-  add(std::move(proposal));
+  add(std::move(proposal), parts_.runtime->now());
   return true;
 }
 
@@ -114,7 +116,7 @@ void CommandForwarder::send() {
   const bool leads = around_.core.leads();
   if (!leads) {
     for (CommandQueue::Command& command : take_ready(now))
-      send_command(std::move(command));
+      send_command(std::move(command), now);
   }
   if (queue_.waiting() > 0) {
     timer_.arm(queue_.deadline());
@@ -123,7 +125,7 @@ void CommandForwarder::send() {
   if (!leader_ && !leads_ && !placed_.empty()) timer_.arm(placed_.begin()->second.deadline);
 }
 
-void CommandForwarder::send_command(CommandQueue::Command command) {
+void CommandForwarder::send_command(CommandQueue::Command command, Instant now) {
   const Proposal& proposal = command.proposal;
   const std::uint64_t number = ++last_number_;
   const ForwardedCommand request{.term = term_,
@@ -131,17 +133,17 @@ void CommandForwarder::send_command(CommandQueue::Command command) {
                                  .kind = proposal.kind,
                                  .data = proposal.data,
                                  .extensions = proposal.extensions};
-  const Duration limit = std::max(proposal.deadline - parts_.runtime->now(), kAnswerWaitMin);
+  const Duration limit = std::max(proposal.deadline - now, kAnswerWaitMin);
   const bool wants_response = std::holds_alternative<Promise<Applied>>(proposal.waiter);
   Sent sent{.command = std::move(command), .after = end_of_leader_, .leader = shared_leader_};
   if (parts_.leader_responds && wants_response) {
-    unanswered_.emplace(number, std::move(sent));
+    unanswered_.emplace_hint(unanswered_.end(), number, std::move(sent));
     return around_.leader.apply(request, lifetime_.guard([this, number](Result<Applied> applied) {
       on_response(number, std::move(applied));
     }));
   }
   if (std::exchange(sent_term_, term_) != term_) first_in_term_ = number;
-  unplaced_.emplace(number, std::move(sent));
+  unplaced_.emplace_hint(unplaced_.end(), number, std::move(sent));
   around_.leader.propose(request, limit, lifetime_.guard([this, number](Result<LogPosition> place) {
     on_place(number, std::move(place));
   }));
@@ -159,8 +161,9 @@ void CommandForwarder::on_place(std::uint64_t number, Result<LogPosition> place)
   std::optional<Waiter> waiter = settle(unplaced_, number, place ? nullptr : &place.error());
   if (!waiter) return;
   if (place->term < committed_term_) committed_term_ = {};  // so that fail_replaced looks again
-  placed_.emplace(place->index,
-                  Placed{.term = place->term, .waiter = std::move(*waiter), .deadline = deadline});
+  placed_.emplace_hint(
+      placed_.end(), place->index,
+      Placed{.term = place->term, .waiter = std::move(*waiter), .deadline = deadline});
 }
 
 /// The leader has answered. Returns the caller if it has taken the command.

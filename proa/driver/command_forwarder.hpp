@@ -77,10 +77,10 @@ class CommandForwarder {
   };
   using Places = std::multimap<LogIndex, Placed>;
 
-  void add(Proposal proposal);
+  void add(Proposal proposal, Instant now);
   void follow_leader(const core::View& view);
   std::vector<CommandQueue::Command> take_ready(Instant now);
-  void send_command(CommandQueue::Command command);
+  void send_command(CommandQueue::Command command, Instant now);
   void on_response(std::uint64_t number, Result<Applied> applied);
   void on_place(std::uint64_t number, Result<LogPosition> place);
   std::optional<Waiter> settle(AllSent& all, std::uint64_t number, const Error* why);

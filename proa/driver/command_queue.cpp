@@ -47,7 +47,8 @@ CommandQueue::Ready CommandQueue::take_ready(bool is_open) {
     }
   }
   if (!is_open && !added_.empty()) has_changed_ = true;
-  for (Command& command : std::exchange(added_, {})) {
+  if (is_open) ready.to_send.reserve(ready.to_send.size() + added_.size());
+  for (Command& command : added_) {
     const Client& client = *command.client;
     if (is_open && client.waiting == 0 && may_send(client)) {
       sort(std::move(command), ready);
@@ -55,6 +56,7 @@ CommandQueue::Ready CommandQueue::take_ready(bool is_open) {
       wait(std::move(command));
     }
   }
+  added_.clear();
   return ready;
 }
 

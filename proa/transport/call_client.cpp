@@ -49,11 +49,11 @@ class CallOutbound final : public CallConnectionOwner,
   Result<void> check_server(const CallHello& theirs) const;
   void dial();
   void on_dialled(Result<std::unique_ptr<Stream>> stream);
-  void send(std::uint64_t number, Call& call);
+  void send(std::uint64_t number, Call& call, Instant now);
   Call take(Calls::iterator call);
   void fail_all(const Error& why);
   void fail(Error why);
-  void watch();
+  void watch(Instant due);
   bool shows_silence(const Call& late, Instant now);
   void on_due();
 
@@ -74,11 +74,14 @@ class CallOutbound final : public CallConnectionOwner,
   Error last_failure_ = {};
 
   Calls open_ = {};
+  /// The open calls up to `last_sorted_`. Most calls end before the timer runs, so only the timer
+  /// sorts them.
   std::set<std::pair<Instant, std::uint64_t>> due_ = {};
+  std::uint64_t last_sorted_ = 0;
   std::size_t open_bytes_ = 0;
   std::uint64_t last_number_ = 0;
   TimerId timer_ = {};
-  Instant timer_due_ = Instant::never();
+  Instant timer_due_ = Instant::never();  ///< no open call is due earlier, sorted or not
 };
 
 // ---- Calls ----
@@ -119,21 +122,21 @@ void CallOutbound::call(std::uint8_t kind, SharedBytes body, Duration limit,
   }
   const std::uint64_t number = ++last_number_;
   const std::size_t bytes = body.size();
-  const Instant due = runtime_->now() + limit;
-  const auto call = open_.emplace(number, Call{.kind = kind,
-                                               .body = std::move(body),
-                                               .bytes = bytes,
-                                               .due = due,
-                                               .done = std::move(done)});
+  const Instant now = runtime_->now();
+  const auto call = open_.emplace_hint(open_.end(), number,
+                                       Call{.kind = kind,
+                                            .body = std::move(body),
+                                            .bytes = bytes,
+                                            .due = now + limit,
+                                            .done = std::move(done)});
   open_bytes_ += bytes;
-  due_.emplace(due, number);
-  watch();
-  if (hello_) return send(number, call.first->second);
+  watch(call->second.due);
+  if (hello_) return send(number, call->second, now);
   if (connection_ == nullptr && dialing_ == nullptr) dial();
 }
 
-void CallOutbound::send(std::uint64_t number, Call& call) {
-  call.sent_at = runtime_->now();
+void CallOutbound::send(std::uint64_t number, Call& call, Instant now) {
+  call.sent_at = now;
   const CallFrame frame{.type = CallFrameType::request,
                         .kind = call.kind,
                         .number = number,
@@ -166,7 +169,7 @@ void CallOutbound::on_dialled(Result<std::unique_ptr<Stream>> stream) {
   connection_->send_hello();
   connection_->start();
   hello_due_ = runtime_->now() + options_.hello_limit;
-  watch();
+  watch(hello_due_);
 }
 
 Result<void> CallOutbound::on_hello(const CallHello& theirs) {
@@ -182,7 +185,7 @@ Result<void> CallOutbound::on_hello(const CallHello& theirs) {
   backoff_.succeeded();
   no_hello_backoff_.succeeded();
   for (auto& [number, call] : open_)
-    send(number, call);
+    send(number, call, runtime_->now());
   return {};
 }
 
@@ -265,8 +268,7 @@ void CallOutbound::cancel() {
 
 // ---- Time ----
 
-void CallOutbound::watch() {
-  const Instant due = std::min(hello_due_, due_.empty() ? Instant::never() : due_.begin()->first);
+void CallOutbound::watch(Instant due) {
   if (due >= timer_due_) return;
   runtime_->cancel_timer(timer_);
   timer_due_ = due;
@@ -275,7 +277,8 @@ void CallOutbound::watch() {
     if (self == nullptr) return;
     self->timer_due_ = Instant::never();
     self->on_due();
-    self->watch();
+    self->watch(self->hello_due_);
+    if (!self->due_.empty()) self->watch(self->due_.begin()->first);
   });
 }
 
@@ -297,6 +300,9 @@ void CallOutbound::on_due() {
     fail({.code = Errc::deadline, .detail = "no handshake in time"});
     return;
   }
+  for (auto call = open_.upper_bound(last_sorted_); call != open_.end(); ++call)
+    due_.emplace(call->second.due, call->first);
+  last_sorted_ = last_number_;
   std::vector<Call> late;
   while (!due_.empty() && due_.begin()->first <= now)
     late.push_back(take(open_.find(due_.begin()->second)));

@@ -9,20 +9,25 @@ namespace proa {
 
 namespace {
 constexpr std::size_t kDetailBytesMax = std::size_t{16} << 10;
+/// Most bodies are shorter, and so are the fields after a long one.
+constexpr std::size_t kSpareBytes = 112;
 }  // namespace
+
+CallWriter& CallWriter::append(ByteView more) {
+  const std::size_t needed = bytes_.size() + more.size();
+  if (needed > bytes_.capacity()) bytes_.reserve(std::max(needed + kSpareBytes, 2 * bytes_.size()));
+  bytes_.insert(bytes_.end(), more.begin(), more.end());
+  return *this;
+}
 
 CallWriter& CallWriter::number(std::uint64_t value, std::size_t size) {
   const auto whole = big_endian(value);
-  const ByteView lowest = ByteView{whole}.last(size);
-  bytes_.insert(bytes_.end(), lowest.begin(), lowest.end());
-  return *this;
+  return append(ByteView{whole}.last(size));
 }
 
 CallWriter& CallWriter::bytes(ByteView value) {
   PROA_ASSERT(value.size() <= UINT32_MAX);
-  u32(static_cast<std::uint32_t>(value.size()));
-  bytes_.insert(bytes_.end(), value.begin(), value.end());
-  return *this;
+  return u32(static_cast<std::uint32_t>(value.size())).append(value);
 }
 
 CallWriter& CallWriter::server(const Server& value) {

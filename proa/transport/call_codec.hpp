@@ -25,6 +25,7 @@ class CallWriter {
   SharedBytes take() { return SharedBytes::take(std::move(bytes_)); }
 
  private:
+  CallWriter& append(ByteView more);
   CallWriter& number(std::uint64_t value, std::size_t size);
 
   std::vector<std::byte> bytes_ = {};

@@ -6,6 +6,8 @@ namespace proa {
 
 namespace {
 constexpr std::size_t kChunkBytes = std::size_t{16} << 10;
+/// A copy of so many bytes costs less than two more pieces in the queue and in the system call.
+constexpr std::size_t kCopiedBodyBytesMax = 1024;
 }  // namespace
 
 CallConnection::CallConnection(std::shared_ptr<Runtime> runtime, std::unique_ptr<Stream> stream,
@@ -32,14 +34,29 @@ void CallConnection::close() {
 void CallConnection::send_hello() {
   CallHello hello = options_.hello;
   if (options_.cluster) hello.cluster = options_.cluster();
-  unsent_.push(encode(hello));
+  copy(encode(hello));
   flush_later();
 }
 
 void CallConnection::send(const CallFrame& frame, const SharedBytes& body) {
-  unsent_.push(encode(frame));
-  if (!body.empty()) unsent_.push(body);
+  copy(encode_header(frame));
+  if (body.size() <= kCopiedBodyBytesMax) {
+    copy(body);
+  } else {
+    push_copied();
+    unsent_.push(body);
+  }
   flush_later();
+}
+
+void CallConnection::copy(ByteView bytes) {
+  if (copied_.size() + bytes.size() > kChunkBytes) push_copied();
+  copied_.insert(copied_.end(), bytes.begin(), bytes.end());
+}
+
+void CallConnection::push_copied() {
+  if (!copied_.empty()) unsent_.push(SharedBytes::copy_of(copied_));
+  copied_.clear();
 }
 
 void CallConnection::flush_later() {
@@ -54,6 +71,7 @@ void CallConnection::flush_later() {
 
 void CallConnection::flush() {
   if (!stream_.is_open() || stream_.awaits_room()) return;
+  push_copied();
   if (auto written = unsent_.write_to(*stream_); !written) {
     // Later, because on_end() must not run inside a call of the owner.
     return runtime_->loop().post([weak = weak_from_this(), why = std::move(written).error()] {

@@ -79,13 +79,18 @@ Result<std::uint8_t> common_version(const CallHello& ours, const CallHello& thei
                                               range_of(theirs) + "; upgrade the older one");
 }
 
-SharedBytes encode(const CallFrame& frame) {
+std::array<std::byte, kCallFrameHeaderBytes> encode_header(const CallFrame& frame) {
   const std::size_t length = kCallFrameHeaderBytes - kLengthBytes + frame.body_bytes;
   PROA_ASSERT(length <= UINT32_MAX);
-  CallWriter header;
-  header.u32(static_cast<std::uint32_t>(length)).u8(static_cast<std::uint8_t>(frame.type));
-  return header.u8(frame.kind).u16(0).u64(frame.number).take();
+  std::array<std::byte, kCallFrameHeaderBytes> header = {};
+  std::ranges::copy(big_endian(static_cast<std::uint32_t>(length)), header.begin());
+  header[kLengthBytes] = static_cast<std::byte>(frame.type);
+  header[kLengthBytes + 1] = std::byte{frame.kind};
+  std::ranges::copy_backward(big_endian(frame.number), header.end());
+  return header;
 }
+
+SharedBytes encode(const CallFrame& frame) { return SharedBytes::copy_of(encode_header(frame)); }
 
 Result<std::optional<CallFrame>> decode_frame(ByteView arrived, std::size_t body_max) {
   if (arrived.size() < kCallFrameHeaderBytes) return std::optional<CallFrame>{};

@@ -78,7 +78,9 @@ struct CallFrame {
   friend bool operator==(const CallFrame&, const CallFrame&) = default;
 };
 
-SharedBytes encode(const CallFrame& frame);  ///< the header; the body follows it
+/// The bytes before the body.
+std::array<std::byte, kCallFrameHeaderBytes> encode_header(const CallFrame& frame);
+SharedBytes encode(const CallFrame& frame);  ///< the same bytes
 /// Nothing: the header is incomplete. Errors: protocol_error; command_too_large beyond `body_max`.
 Result<std::optional<CallFrame>> decode_frame(ByteView arrived, std::size_t body_max);
 

@@ -155,6 +155,45 @@ TEST_F(Calls, TimeOutAndCloseABrokenConnection) {
   EXPECT_TRUE(heard.ends_with("again ")) << heard;
 }
 
+TEST_F(Calls, TimeOutEachAtItsOwnLimit) {
+  connect();
+  const auto keep = [this](Duration limit) {
+    client->call(kKept, {}, limit, [this](const Result<SharedBytes>&) {
+      heard += std::to_string(runtime->now().since_start / 1ms) + " ";
+    });
+  };
+  call(kEcho, "answered", 10ms);
+  keep(500ms);
+  keep(200ms);
+  runtime->advance(100ms);
+  keep(200ms);
+  keep(600ms);
+  runtime->advance(300ms);
+  keep(50ms);
+  runtime->advance(500ms);
+  EXPECT_EQ(heard, "answered 200 300 450 500 700 ");
+}
+
+TEST_F(Calls, OfAllSizesKeepTheirOrderOnANarrowLine) {
+  network.on_open = [](hand::Wire& wire) { wire.request.capacity = wire.reply.capacity = 777; };
+  connect();
+  std::string sent;
+  const auto allow = [this](std::size_t bytes) {
+    settle();
+    network.wires[0]->request.quota = bytes;
+    network.wires[0]->wake(*runtime);
+  };
+  for (std::size_t i = 0; i < 300; ++i) {
+    const std::string body(i * 11 % 1300, static_cast<char>('a' + i % 26));
+    call(kEcho, body);
+    sent += body + " ";
+    if (i % 40 == 0) allow(5000);
+  }
+  allow(SIZE_MAX);
+  settle();
+  EXPECT_TRUE(heard == sent);
+}
+
 TEST_F(Calls, CloseAConnectionThatBreaksAfterSomeAnswers) {
   connect();
   call(kKept, "", 2s);

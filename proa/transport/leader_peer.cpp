@@ -26,7 +26,11 @@ bool LeaderPeer::follow(const std::optional<Server>& leader) {
         });
   }
   leader_ = leader;
-  if (leader) link_ = std::make_shared<Link>(Link{.peer = port_->connect_to(*leader)});
+  if (leader) {
+    link_ = std::make_shared<Link>(Link{.runtime = runtime_,
+                                        .greeting_limit = limits_.greeting,
+                                        .peer = port_->connect_to(*leader)});
+  }
   return true;
 }
 
@@ -34,18 +38,15 @@ void LeaderPeer::call(std::uint8_t kind, SharedBytes body, Duration limit, CallP
   PROA_ASSERT(link_ != nullptr);
   link_->peer->call(
       kind, std::move(body), limit,
-      [runtime = runtime_, greeting_limit = limits_.greeting, weak = std::weak_ptr{link_},
-       done = std::move(done)](Result<SharedBytes> answer) mutable {
+      [weak = std::weak_ptr{link_}, done = std::move(done)](Result<SharedBytes> answer) mutable {
         const auto link = weak.lock();
         if (link != nullptr && answer) link->closed_since.reset();
-        if (link != nullptr && !answer) {
-          classify(answer.error(), *link, runtime->now(), greeting_limit);
-        }
+        if (link != nullptr && !answer) classify(answer.error(), *link);
         done(std::move(answer));
       });
 }
 
-void LeaderPeer::classify(Error& error, Link& link, Instant now, Duration greeting_limit) {
+void LeaderPeer::classify(Error& error, Link& link) {
   if (link.peer->is_greeted()) {
     link.closed_since.reset();
     // An older leader cannot read a request of a newer follower.
@@ -55,8 +56,9 @@ void LeaderPeer::classify(Error& error, Link& link, Instant now, Duration greeti
     return;
   }
   if (error.code != Errc::unsupported_protocol) return;
+  const Instant now = link.runtime->now();
   if (!link.closed_since) link.closed_since = now;
-  if (now - *link.closed_since < greeting_limit) error.code = Errc::peer_unreachable;
+  if (now - *link.closed_since < link.greeting_limit) error.code = Errc::peer_unreachable;
 }
 
 }  // namespace proa

@@ -35,10 +35,12 @@ class LeaderPeer {
 
  private:
   struct Link {
+    std::shared_ptr<Runtime> runtime = {};
+    Duration greeting_limit = {};
     std::unique_ptr<CallPeer> peer = {};
     std::optional<Instant> closed_since = {};  ///< it has closed each connection without a greeting
   };
-  static void classify(Error& error, Link& link, Instant now, Duration greeting_limit);
+  static void classify(Error& error, Link& link);
 
   std::shared_ptr<Runtime> runtime_;
   std::shared_ptr<CallPort> port_;

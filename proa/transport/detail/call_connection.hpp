@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "proa/port/runtime.hpp"
 #include "proa/port/stream_layer.hpp"
@@ -37,7 +38,7 @@ class CallConnection : public std::enable_shared_from_this<CallConnection> {
   void read_on();  ///< reads later, since the owner takes frames again
   void close();    ///< the owner is not called again
   bool is_open() const { return stream_.is_open(); }
-  std::size_t unsent_bytes() const { return unsent_.bytes(); }
+  std::size_t unsent_bytes() const { return unsent_.bytes() + copied_.size(); }
   Instant heard_at() const { return heard_at_; }
   const std::string& remote() const { return remote_; }
 
@@ -47,6 +48,8 @@ class CallConnection : public std::enable_shared_from_this<CallConnection> {
   void take_all();
   Result<bool> take_one();
   Result<bool> take_hello();
+  void copy(ByteView bytes);
+  void push_copied();
   void flush_later();
   void flush();
   void end(const Error& why);
@@ -60,6 +63,7 @@ class CallConnection : public std::enable_shared_from_this<CallConnection> {
 
   ReceiveBuffer received_;
   SendQueue unsent_ = {};
+  std::vector<std::byte> copied_ = {};  ///< headers and small bodies; they follow `unsent_`
   bool has_hello_ = false;
   bool will_flush_ = false;
   bool will_read_ = false;
