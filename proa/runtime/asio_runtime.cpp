@@ -1,6 +1,5 @@
 #include "proa/runtime/asio_runtime.hpp"
 
-#include <boost/asio/executor_work_guard.hpp>
 #include <boost/system/system_error.hpp>
 #include <list>
 #include <utility>
@@ -13,26 +12,21 @@
 namespace proa::detail {
 namespace {
 
-namespace asio = boost::asio;
-
 constexpr std::size_t kDrainTurnsMax = 1000;
 /// A turn that follows so soon does not look for input again, unless a timer is due.
 constexpr Duration kCheckEvery = std::chrono::microseconds{50};
 
 thread_local const void* loop_of_this_thread = nullptr;
 
-/// A base class, so that these are constructed before LoopRuntime uses them.
-struct OwnContext {
-  asio::io_context io{1};
+/// A base class, so that it is constructed before LoopRuntime uses it.
+struct OwnTakeover {
   LoopTakeover takeover;
 };
 
 /// Runs the loop on one of its own two threads; see LoopTakeover. Threads: as Runtime says.
-class ThreadRuntime final : private OwnContext, public LoopRuntime {
+class ThreadRuntime final : private OwnTakeover, public LoopRuntime {
  public:
-  explicit ThreadRuntime(const RuntimeOptions& options)
-      : LoopRuntime(OwnContext::io, options, &takeover),
-        work_(asio::make_work_guard(OwnContext::io)) {}
+  explicit ThreadRuntime(const RuntimeOptions& options) : LoopRuntime(options, &takeover) {}
 
   Result<void> start();
   bool on_loop() const override { return loop_of_this_thread == this; }
@@ -53,10 +47,8 @@ class ThreadRuntime final : private OwnContext, public LoopRuntime {
   void wait_for_loop();
   Ends run_turns();
   void turn();
-  std::size_t run_handlers();
   void drain();
 
-  asio::executor_work_guard<asio::io_context::executor_type> work_;
   Instant checked_at_ = {};  ///< the sockets, on the loop only
   Duration busy_ = {};       ///< on the loop only
   bool stopping_ = false;    ///< on the loop only
@@ -118,19 +110,16 @@ ThreadRuntime::Ends ThreadRuntime::run_turns() {
 }
 
 void ThreadRuntime::turn() {
-  Instant begun = now();
-  std::size_t handlers = context().io_is_used ? run_handlers() : 0;
-  const bool wait = handlers == 0 && !turn_.must_go_on();
+  const bool wait = !turn_.must_go_on();
   if (wait) {
-    if (context().io_is_used) busy_ += now() - begun;
     arm_timer();
     sockets().wait();
-    begun = now();
     turn_.posts().awake();
   }
+  const Instant begun = now();
   turns_->begin();
-  if (wait) handlers = sockets().handle();
-  const Instant before = wait || handlers > 0 ? now() : begun;
+  const std::size_t handlers = wait ? sockets().handle() : 0;
+  const Instant before = wait ? now() : begun;
   const bool is_recent = wait || before - checked_at_ < kCheckEvery;
   const bool check = !is_recent || turn_.timers().earliest() <= before;
   const std::size_t found = check ? sockets().check() : 0;
@@ -138,17 +127,8 @@ void ThreadRuntime::turn() {
   Turn::Sockets done{.handlers = handlers + found};
   if (found < SocketEvents::kEventsMax) done.drained_at = before;
   turn_.run(done);
-  if (context().io_is_used) run_handlers();  // all records of TLS leave before a short task syncs
   turns_->end();
   busy_ += now() - begun;
-}
-
-/// OpenSSL's streams post to the io_context. Nothing else does.
-std::size_t ThreadRuntime::run_handlers() {
-  std::size_t handlers = 0;
-  while (handlers < SocketEvents::kEventsMax && OwnContext::io.poll_one() == 1)
-    ++handlers;
-  return handlers;
 }
 
 /// Runs the tasks posted before the last reference went; timers and sockets no more.

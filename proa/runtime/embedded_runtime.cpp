@@ -21,7 +21,7 @@ namespace asio = boost::asio;
 class EmbeddedRuntime final : public LoopRuntime {
  public:
   EmbeddedRuntime(asio::io_context& io, const RuntimeOptions& options)
-      : LoopRuntime(io, options, nullptr),
+      : LoopRuntime(options, nullptr),
         io_(io),
         epoll_(io, ::fcntl(sockets().epoll(), F_DUPFD_CLOEXEC, 0)) {
     const bool nothing_waits = !turn_.must_go_on();
@@ -54,8 +54,10 @@ class EmbeddedRuntime final : public LoopRuntime {
 
   void note_run() { has_run_ = true; }
 
+  bool loop_has_ended() const override { return io_.stopped(); }
+
   void check_loop_runs() override {
-    const bool has_ended = io_.stopped();
+    const bool has_ended = loop_has_ended();
     if (has_run_ && !has_ended) return;  // a handler takes long
     const std::string text =
         std::string{"no thread runs the io_context "} + (has_ended ? "any more" : "yet") +

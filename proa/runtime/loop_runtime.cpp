@@ -50,10 +50,8 @@ std::string name_of(Lane lane) {
 
 }  // namespace
 
-LoopRuntime::LoopRuntime(boost::asio::io_context& io, const RuntimeOptions& options,
-                         LoopTakeover* takeover)
-    : context_{.io = io,
-               .logger = options.logger ? options.logger : std::make_shared<NullLogger>(),
+LoopRuntime::LoopRuntime(const RuntimeOptions& options, LoopTakeover* takeover)
+    : context_{.logger = options.logger ? options.logger : std::make_shared<NullLogger>(),
                .names = std::make_unique<HostResolver>(loop()),
                .sockets = std::make_shared<SocketEvents>()},
       loop_checked_after_(kStallsPerCheck * std::clamp<Duration>(options.stall_reported_after,
@@ -93,7 +91,7 @@ void LoopRuntime::run_on_loop(Fn<void()>& task) {
   while (!turns->changed.wait_for(lock, loop_checked_after_, [&] { return turns->count > 0; }))
     check_loop_runs();
   const Instant limit = now() + loop_checked_after_;  // the program may run no further turn
-  while (turns->count < kTurnsAwaited && !context_.io.stopped() && now() < limit)
+  while (turns->count < kTurnsAwaited && !loop_has_ended() && now() < limit)
     turns->changed.wait_for(lock, kStopCheckedEvery);
 }
 

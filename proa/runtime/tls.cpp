@@ -1,6 +1,5 @@
 #include "proa/runtime/tls.hpp"
 
-#include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <utility>
 
@@ -13,8 +12,8 @@
 namespace proa {
 namespace {
 
-using detail::TlsConnection;
 using detail::TlsHandshake;
+using detail::TlsSide;
 
 constexpr Duration kAcceptLimit = std::chrono::seconds{10};
 /// Accepted connections whose handshake is not complete; beyond it the oldest is closed.
@@ -54,6 +53,15 @@ struct TlsParts {
   std::shared_ptr<detail::TlsFilesWatch> files;
   TlsOptions options;
   RefusalLog refusals = {};
+
+  /// The certificate of the other side must have `name`, unless that is empty.
+  std::unique_ptr<detail::TlsStream> wrap(std::unique_ptr<Stream> plain, TlsSide side,
+                                          const std::string& name) const {
+    auto engine = std::make_unique<detail::TlsEngine>(
+        *files->credentials().context.native_handle(), side,
+        detail::TlsExpectation{.name = name, .ca_file = options.ca_file});
+    return std::make_unique<detail::TlsStream>(*runtime, std::move(plain), std::move(engine));
+  }
 };
 
 /// Connects over the layer below, then encrypts. Threads: the loop.
@@ -76,12 +84,10 @@ class TlsDialing final : public Dialing {
     Result<std::string> name = expected_name();
     if (!name) return finish(remote, fail(std::move(name).error()));
     handshake_ = std::make_unique<TlsHandshake>(
-        parts_->runtime, std::move(*stream), parts_->files->credentials(),
+        parts_->runtime, parts_->wrap(std::move(*stream), TlsSide::dials, *name), deadline,
         [this, remote](Result<std::unique_ptr<Stream>> encrypted) {
           finish(remote, std::move(encrypted));
         });
-    handshake_->begin(TlsConnection::Side::dials,
-                      {.name = std::move(*name), .ca_file = parts_->options.ca_file}, deadline);
   }
 
   Result<std::string> expected_name() const {
@@ -153,14 +159,13 @@ void TlsStreamLayer::accept(std::unique_ptr<Stream> stream) {
   const std::uint64_t number = arrived_++;
   const std::string remote = stream->remote();
   auto handshake = std::make_unique<TlsHandshake>(
-      parts_->runtime, std::move(stream), parts_->files->credentials(),
+      parts_->runtime,
+      parts_->wrap(std::move(stream), TlsSide::accepts, parts_->options.server_name),
+      parts_->runtime->now() + kAcceptLimit,
       [this, number, remote](Result<std::unique_ptr<Stream>> encrypted) {
         finish(number, remote, std::move(encrypted));
       });
-  TlsHandshake& begun = *accepting_.emplace(number, std::move(handshake)).first->second;
-  begun.begin(TlsConnection::Side::accepts,
-              {.name = parts_->options.server_name, .ca_file = parts_->options.ca_file},
-              parts_->runtime->now() + kAcceptLimit);
+  accepting_.emplace(number, std::move(handshake));
 }
 
 void TlsStreamLayer::finish(std::uint64_t number, const std::string& remote,
@@ -176,13 +181,6 @@ void TlsStreamLayer::finish(std::uint64_t number, const std::string& remote,
 Result<std::unique_ptr<StreamLayer>> tls_stream_layer(std::shared_ptr<AsioRuntime> runtime,
                                                       std::shared_ptr<StreamLayer> plain,
                                                       TlsOptions options) {
-  try {
-    // The first timer of an io_context opens files. The first handshake might find none left.
-    const boost::asio::steady_timer first{runtime->context().io};
-  } catch (const boost::system::system_error& error) {
-    return fail(Errc::io_error, std::string("cannot prepare TLS: ") + error.what() +
-                                    "; raise the limit of open files (ulimit -n)");
-  }
   PROA_TRY(auto files, detail::TlsFilesWatch::begin(runtime, options));
   auto parts = std::make_shared<TlsParts>(TlsParts{
       .runtime = std::move(runtime), .files = std::move(files), .options = std::move(options)});

@@ -1,13 +1,13 @@
 #include "proa/runtime/detail/tls_errors.hpp"
 
 #include <openssl/bio.h>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <array>
 #include <boost/asio/ip/address.hpp>
-#include <boost/asio/ssl/error.hpp>
 #include <memory>
 #include <string_view>
 
@@ -126,11 +126,11 @@ std::string refusal_of(X509_STORE_CTX& verifying, const TlsExpectation& expected
   }
 }
 
-std::string tls_reason(const boost::system::error_code& error) {
-  if (error.category() != boost::asio::error::get_ssl_category()) return error.message();
-  const std::string_view known =
-      reason_of_alert(ERR_GET_REASON(static_cast<unsigned long>(error.value())));
-  return known.empty() ? error.message() : std::string{known};
+std::string tls_reason(unsigned long error) {
+  const std::string_view known = reason_of_alert(ERR_GET_REASON(error));
+  if (!known.empty()) return std::string{known};
+  const char* const reason = ::ERR_reason_error_string(error);
+  return reason != nullptr ? reason : "error " + std::to_string(error) + " of OpenSSL";
 }
 
 }  // namespace proa::detail

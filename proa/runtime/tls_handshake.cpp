@@ -2,39 +2,25 @@
 
 #include <utility>
 
-#include "proa/runtime/detail/asio_context.hpp"
-
 namespace proa::detail {
 
-TlsHandshake::TlsHandshake(std::shared_ptr<AsioRuntime> runtime, std::unique_ptr<Stream> plain,
-                           TlsCredentials& credentials, Done done)
-    : runtime_(std::move(runtime)),
-      connection_(
-          std::make_shared<TlsConnection>(runtime_->context().io, std::move(plain), credentials)),
-      done_(std::move(done)) {
-  runtime_->context().io_is_used = true;
-}
-
-TlsHandshake::~TlsHandshake() {
-  runtime_->cancel_timer(timer_);
-  if (connection_ != nullptr) connection_->close();
-}
-
-void TlsHandshake::begin(TlsConnection::Side side, TlsExpectation expected, Instant deadline) {
+TlsHandshake::TlsHandshake(std::shared_ptr<Runtime> runtime, std::unique_ptr<TlsStream> stream,
+                           Instant deadline, Done done)
+    : runtime_(std::move(runtime)), stream_(std::move(stream)), done_(std::move(done)) {
   timer_ = runtime_->start_timer(deadline, [this] {
-    finish(fail(Errc::peer_unreachable, "no TLS connection with " + connection_->remote() +
-                                            ": the handshake took too long"));
+    finish(fail(Errc::peer_unreachable,
+                "no TLS connection with " + stream_->remote() + ": the handshake took too long"));
   });
-  connection_->handshake(side, std::move(expected),
-                         [this](Result<void> result) { finish(std::move(result)); });
+  stream_->handshake([this](Result<void> result) { finish(std::move(result)); });
 }
+
+TlsHandshake::~TlsHandshake() { runtime_->cancel_timer(timer_); }
 
 void TlsHandshake::finish(Result<void> result) {
   runtime_->cancel_timer(std::exchange(timer_, {}));
-  const auto connection = std::exchange(connection_, nullptr);
   Done done = std::move(done_);
-  if (result) return done(std::make_unique<TlsStream>(connection));
-  connection->close();
+  if (result) return done(std::move(stream_));
+  stream_.reset();
   done(fail(std::move(result).error()));
 }
 

@@ -1,9 +1,7 @@
 #include "proa/runtime/detail/tls_stream.hpp"
 
 #include <algorithm>
-#include <boost/asio/ip/address.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/write.hpp>
+#include <array>
 #include <tuple>
 #include <utility>
 
@@ -12,200 +10,214 @@
 namespace proa::detail {
 namespace {
 
-namespace ssl = boost::asio::ssl;
-
-constexpr std::size_t kReadBytes = std::size_t{16} << 10;  // the most that a TLS record holds
-constexpr std::size_t kUnsentBytesMax = std::size_t{256} << 10;
-
-/// Has OpenSSL compare the certificate with a host name or an IP address. False: a certificate
-/// cannot have this name.
-bool expect_name(SSL* connection, const std::string& name) {
-  X509_VERIFY_PARAM* const expected = ::SSL_get0_param(connection);
-  ::X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-  boost::system::error_code not_numeric;
-  const auto address = boost::asio::ip::make_address(name, not_numeric);
-  const auto expect_ip = [expected](const auto& bytes) {
-    return ::X509_VERIFY_PARAM_set1_ip(expected, bytes.data(), bytes.size()) == 1;
-  };
-  if (!not_numeric && address.is_v4()) return expect_ip(address.to_v4().to_bytes());
-  if (!not_numeric) return expect_ip(address.to_v6().to_bytes());
-  const bool matches_subdomains = name.starts_with('.');
-  return !matches_subdomains &&
-         ::X509_VERIFY_PARAM_set1_host(expected, name.data(), name.size()) == 1;
-}
-
-bool is_tls_error(const boost::system::error_code& error) {
-  return error.category() == boost::asio::error::get_ssl_category();
+ByteView take_first(ByteView& bytes, std::size_t count_max) {
+  const ByteView first = bytes.first(std::min(bytes.size(), count_max));
+  bytes = bytes.subspan(first.size());
+  return first;
 }
 
 }  // namespace
 
-TlsConnection::TlsConnection(boost::asio::io_context& io, std::unique_ptr<Stream> plain,
-                             TlsCredentials& credentials)
-    : remote_(plain->remote()),
-      socket_(StreamSocket{io, std::move(plain)}, credentials.context),
-      received_(kReadBytes) {}
-
 // ---- Beginning and end ----
 
-void TlsConnection::handshake(Side side, TlsExpectation expected, Fn<void(Result<void>)> done) {
-  expected_ = std::move(expected);
-  shaken_ = std::move(done);
-  SSL* const connection = socket_.native_handle();
-  if (!expected_.name.empty() && !expect_name(connection, expected_.name)) {
-    refusal_ = "'" + expected_.name + "' is no name that a certificate can have";
-    return boost::asio::post(socket_.get_executor(), [self = shared_from_this()] {
-      self->on_handshake(boost::asio::error::invalid_argument);
-    });
-  }
-  boost::system::error_code ignored;  // it only sets a pointer
-  (void)socket_.set_verify_callback(
-      [this](bool accepted, ssl::verify_context& context) {
-        if (!accepted) refusal_ = refusal_of(*context.native_handle(), expected_);
-        return accepted;
-      },
-      ignored);
-  const auto type = side == Side::dials ? ssl::stream_base::client : ssl::stream_base::server;
-  socket_.async_handshake(
-      type, [self = shared_from_this()](const ErrorCode& error) { self->on_handshake(error); });
-}
-
-void TlsConnection::on_handshake(const ErrorCode& error) {
-  if (!shaken_) return;
-  Fn<void(Result<void>)> done = std::exchange(shaken_, {});
-  if (error) return done(fail(Errc::peer_unreachable, handshake_failure(error)));
-  is_encrypted_ = true;
-  read_on();
-  done({});
-}
+TlsStream::TlsStream(Runtime& runtime, std::unique_ptr<Stream> plain,
+                     std::unique_ptr<TlsEngine> engine)
+    : runtime_(runtime), engine_(std::move(engine)), plain_(std::move(plain)) {}
 
 // The notice that the stream ends leaves at once if there is room. Its answer is not awaited.
-void TlsConnection::close() {
-  shaken_ = nullptr;
-  readable_ = nullptr;
-  writable_ = nullptr;
-  if (!socket_.next_layer().is_open()) return;
-  if (is_encrypted_ && !failed_ && sending_.empty())
-    socket_.async_shutdown([self = shared_from_this()](const ErrorCode&) {});
-  socket_.next_layer().close();
+TlsStream::~TlsStream() {
+  *is_alive_ = false;
+  engine_->close();
+  send();
 }
 
-std::string TlsConnection::handshake_failure(const ErrorCode& error) const {
-  const std::optional<Error>& below = socket_.next_layer().failure();
-  if (refusal_.empty() && below && !is_tls_error(error))
-    return below->detail + " during the TLS handshake; does it use TLS?";
-  return "no TLS connection with " + remote_ + ": " +
-         (refusal_.empty() ? tls_reason(error) : refusal_);
+void TlsStream::handshake(Fn<void(Result<void>)> done) {
+  handshake_done_ = std::move(done);
+  notify_later();
 }
 
-void TlsConnection::fail_with(const ErrorCode& error) {
-  if (failed_) return;
-  const std::optional<Error>& below = socket_.next_layer().failure();
-  const bool is_closed = error == boost::asio::error::eof;
-  failed_ =
-      Error{.code = Errc::peer_unreachable,
-            .detail = "the connection with " + remote_ + " " +
-                      (is_closed ? "was closed by the other end" : "failed: " + tls_reason(error))};
-  if (below && !is_tls_error(error)) failed_ = below;
+void TlsStream::continue_handshake() {
+  engine_->continue_handshake();
+  send();
+  const bool is_broken = read_failed_ || write_failed_;
+  if (engine_->stage() == Stage::handshake && !is_broken) return await_bytes();
+  Fn<void(Result<void>)> done = std::exchange(handshake_done_, {});
+  if (engine_->stage() == Stage::open && !is_broken) return done({});
+  done(fail(Errc::peer_unreachable,
+            engine_->stage() == Stage::failed
+                ? "no TLS connection with " + remote() + ": " + engine_->failure()
+                : failure().detail + " during the TLS handshake; does it use TLS?"));
 }
 
-/// After one error every later call fails too.
-Failure TlsConnection::end() {
-  unread_ = {};
-  return fail(*failed_);
+bool TlsStream::output_has_ended() const {
+  return engine_->stage() == Stage::failed || write_failed_ ||
+         (engine_->write_needs_input() && input_has_ended());
+}
+
+/// An error of TLS comes first: it says why the plain stream has ended.
+Error TlsStream::failure() const {
+  const bool has_failed = engine_->stage() == Stage::failed;
+  if (!has_failed && read_failed_) return *read_failed_;
+  if (!has_failed && write_failed_) return *write_failed_;
+  return {
+      .code = Errc::peer_unreachable,
+      .detail = "the connection with " + remote() +
+                (has_failed ? " failed: " + engine_->failure() : " was closed by the other end")};
 }
 
 // ---- Reading ----
 
-Result<std::size_t> TlsConnection::read_some(std::span<std::byte> buffer) {
-  if (unread_.empty() && failed_) return end();
-  const std::size_t count = std::min(buffer.size(), unread_.size());
-  if (count == 0) return std::size_t{0};
-  std::copy_n(unread_.begin(), count, buffer.begin());
-  unread_ = unread_.subspan(count);
-  if (unread_.empty()) read_on();
-  return count;
+bool TlsStream::can_read() { return engine_->can_read() || input_has_ended(); }
+
+Result<std::size_t> TlsStream::read_some(std::span<std::byte> buffer) {
+  buffer = buffer.first(std::min(buffer.size(), kTurnBytesMax - read_in_turn_));
+  std::size_t done = engine_->read(buffer);
+  // After few bytes, a further read of the plain stream would find nothing.
+  constexpr std::size_t kMany = TlsEngine::kBufferBytes - (2 * TlsEngine::kRecordBytesMax);
+  bool expects_more = done == 0 || done >= kMany;
+  while (expects_more && done < buffer.size() && !input_has_ended()) {
+    receive();
+    const std::size_t more = engine_->read(buffer.subspan(done));
+    done += more;
+    expects_more = more >= kMany;
+  }
+  count(read_in_turn_, done);
+  watch();
+  if (done == 0 && input_has_ended()) return fail(failure());
+  return done;
 }
 
-void TlsConnection::read_on() {
-  if (failed_) return;
-  socket_.async_read_some(boost::asio::buffer(received_),
-                          [self = shared_from_this()](const ErrorCode& error, std::size_t bytes) {
-                            self->on_read(error, bytes);
-                          });
+/// The engine must have no whole record, so that the end of the stream follows all its bytes.
+void TlsStream::receive() {
+  const Result<std::size_t> arrived = plain_->read_some(engine_->space());
+  if (!arrived) read_failed_ = arrived.error();
+  if (arrived && *arrived > 0) engine_->received(*arrived);
 }
 
-void TlsConnection::on_read(const ErrorCode& error, std::size_t bytes) {
-  if (error) fail_with(error);
-  unread_ = std::span{received_}.first(bytes);
-  if (!can_read()) return read_on();
-  notify();
+void TlsStream::await_bytes() {
+  if (std::exchange(awaits_bytes_, true)) return;
+  plain_->when_readable([this] {
+    awaits_bytes_ = false;
+    if (handshake_done_ || !can_read()) receive();
+    notify();
+  });
 }
 
 // ---- Writing ----
 
-bool TlsConnection::can_write() const { return waiting_.size() < kUnsentBytesMax || failed_; }
+bool TlsStream::can_write() const {
+  return output_has_ended() || (written_in_turn_ < kTurnBytesMax && engine_->can_write());
+}
 
-Result<std::size_t> TlsConnection::write_some(std::span<const ByteView> pieces) {
-  if (failed_) return end();
-  std::size_t taken = 0;
-  for (const ByteView piece : pieces) {
-    const ByteView part = piece.first(std::min(piece.size(), kUnsentBytesMax - waiting_.size()));
-    waiting_.insert(waiting_.end(), part.begin(), part.end());
-    taken += part.size();
-    if (part.size() < piece.size()) break;
+Result<std::size_t> TlsStream::write_some(std::span<const ByteView> pieces) {
+  std::size_t done = 0;
+  ByteView piece;
+  while (!output_has_ended() && can_write()) {
+    const ByteView record = next_record(piece, pieces);
+    if (record.empty() || !engine_->write(record)) break;
+    done += record.size();
+    count(written_in_turn_, record.size());
+    if (!engine_->can_write()) send();
   }
-  if (sending_.empty()) write_on();
-  return taken;
-}
-
-void TlsConnection::write_on() {
-  if (waiting_.empty()) return;
-  std::swap(sending_, waiting_);
-  boost::asio::async_write(socket_, boost::asio::buffer(sending_),
-                           [self = shared_from_this()](const ErrorCode& error, std::size_t) {
-                             self->on_written(error);
-                           });
-}
-
-void TlsConnection::on_written(const ErrorCode& error) {
-  sending_.clear();
-  if (error) {
-    fail_with(error);
-  } else {
-    write_on();
+  send();
+  if (write_failed_ && !can_read()) {
+    receive();  // the other side may have sent why it closes, such as a refused certificate
+    std::ignore = engine_->can_read();  // decrypts that alert
   }
-  notify();
+  const bool has_ended = output_has_ended();
+  watch();
+  if (has_ended) return fail(failure());
+  return done;
 }
 
-std::size_t TlsConnection::unacknowledged_bytes() const {
-  const StreamSocket& below = socket_.next_layer();
-  if (failed_ || !below.is_open()) return 0;
-  return sending_.size() + waiting_.size() + below.stream().unacknowledged_bytes();
+/// Takes its bytes from `piece`, and then from the `later` pieces.
+ByteView TlsStream::next_record(ByteView& piece, std::span<const ByteView>& later) {
+  constexpr std::size_t kMax = TlsEngine::kRecordBytesMax;
+  record_.clear();
+  while (record_.size() < kMax && (!piece.empty() || !later.empty())) {
+    if (piece.empty()) {
+      piece = later.front();
+      later = later.subspan(1);
+    }
+    const ByteView part = take_first(piece, kMax - record_.size());
+    if (part.size() == kMax) return part;
+    record_.insert(record_.end(), part.begin(), part.end());
+  }
+  return record_;
+}
+
+void TlsStream::send() {
+  while (!awaits_room_ && !write_failed_ && engine_->unsent_bytes() > 0) {
+    const Result<std::size_t> written = plain_->write_some(std::array{engine_->unsent()});
+    if (!written) {
+      write_failed_ = written.error();
+    } else if (*written > 0) {
+      engine_->sent(*written);
+    } else {
+      awaits_room_ = true;
+      plain_->when_writable([this] {
+        awaits_room_ = false;
+        send();
+        notify();
+      });
+    }
+  }
+}
+
+std::size_t TlsStream::unacknowledged_bytes() const {
+  return output_has_ended() ? 0 : engine_->unsent_bytes() + plain_->unacknowledged_bytes();
 }
 
 // ---- Callbacks ----
 
-void TlsConnection::when_readable(Fn<void()> callback) {
+void TlsStream::when_readable(Fn<void()> callback) {
   PROA_ASSERT(!readable_);
   readable_ = std::move(callback);
-  if (can_read()) notify_later();
+  watch();
 }
 
-void TlsConnection::when_writable(Fn<void()> callback) {
+void TlsStream::when_writable(Fn<void()> callback) {
   PROA_ASSERT(!writable_);
   writable_ = std::move(callback);
-  if (can_write()) notify_later();
+  watch();
+}
+
+/// Only a count that reaches half of its limit is reset, so small messages cost no task.
+void TlsStream::count(std::size_t& of_turn, std::size_t bytes) {
+  const std::size_t before = std::exchange(of_turn, of_turn + bytes);
+  if (before >= kTurnBytesMax / 2 || of_turn < kTurnBytesMax / 2) return;
+  runtime_.at_turn_end([this, is_alive = is_alive_, &of_turn] {
+    if (!*is_alive) return;
+    of_turn = 0;
+    watch();
+  });
+}
+
+/// Called after each change, so that the callbacks that wait will run.
+void TlsStream::watch() {
+  if (readable_ && read_in_turn_ < kTurnBytesMax) can_read() ? notify_later() : await_bytes();
+  send();  // OpenSSL answers some records as it reads them
+  if (!writable_) return;
+  if (can_write()) return notify_later();
+  if (engine_->write_needs_input()) await_bytes();
 }
 
 /// A callback may set the next one or destroy the stream.
-void TlsConnection::notify() {
-  if (readable_ && can_read()) std::exchange(readable_, {})();
-  if (writable_ && can_write()) std::exchange(writable_, {})();
+void TlsStream::notify() {
+  if (handshake_done_) return continue_handshake();
+  const std::shared_ptr<bool> is_alive = is_alive_;
+  if (readable_ && read_in_turn_ < kTurnBytesMax && can_read()) std::exchange(readable_, {})();
+  if (*is_alive && writable_ && can_write()) std::exchange(writable_, {})();
+  if (*is_alive) watch();
 }
 
-void TlsConnection::notify_later() {
-  boost::asio::post(socket_.get_executor(), [self = shared_from_this()] { self->notify(); });
+void TlsStream::notify_later() {
+  if (std::exchange(will_notify_, true)) return;
+  runtime_.loop().post([this, is_alive = is_alive_] {
+    if (!*is_alive) return;
+    will_notify_ = false;
+    notify();
+  });
 }
 
 }  // namespace proa::detail

@@ -50,6 +50,20 @@ class Tls(ProgramTest):
         self.assertEqual(read(cluster.client(leader), "k"), "w")
         self.assertIn("3/3 voters", cluster.run("status").stdout)
 
+    def test_a_large_value_passes_in_entries_calls_and_a_snapshot(self):
+        cluster = self.cluster_with_certificates()
+        cluster.flags += ["--trailing", "0"]
+        cluster.start_all()
+        cluster.kill("n3")
+        value = " ".join(map(str, range(1_000_000)))  # more than a stream moves in three turns
+        for name in ("n1", "n2"):
+            self.assertEqual(write(cluster.client(name), name, value), "OK")
+        for name in ("n1", "n2"):
+            self.assertEqual(cluster.client(name)("SAVE"), "OK")
+        cluster.start("n3").wait_line("restored a snapshot up to")
+        for key in ("n1", "n2"):
+            self.assertTrue(read(cluster.client("n3"), key) == value)
+
     def test_commands_without_a_certificate_are_told_what_is_missing(self):
         cluster = self.cluster_with_certificates()
         cluster.start_all()

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <boost/asio/io_context.hpp>
 #include <memory>
 
 #include "proa/base/logger.hpp"
@@ -11,11 +10,9 @@ namespace proa::detail {
 
 /// The parts of an AsioRuntime that the stream layers use.
 struct AsioContext {
-  boost::asio::io_context& io;
   std::shared_ptr<Logger> logger;
   std::unique_ptr<HostResolver> names;
   std::shared_ptr<SocketEvents> sockets;
-  bool io_is_used = false;  ///< set it before the first handler is posted to `io`
 };
 
 }  // namespace proa::detail

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <boost/asio/io_context.hpp>
 #include <memory>
 #include <vector>
 
@@ -12,14 +11,14 @@
 
 namespace proa::detail {
 
-/// The common part of the two runtimes, which differ in the thread that runs the io_context and in
+/// The common part of the two runtimes, which differ in the thread that runs the loop and in
 /// the start of a turn. Threads: as Runtime says.
 class LoopRuntime : public AsioRuntime,
                     private Executor,
                     public std::enable_shared_from_this<LoopRuntime> {
  public:
   /// `takeover`: nullptr if no other thread can run the loop; see LanePool.
-  LoopRuntime(boost::asio::io_context& io, const RuntimeOptions& options, LoopTakeover* takeover);
+  LoopRuntime(const RuntimeOptions& options, LoopTakeover* takeover);
 
   Instant now() const override;
   WallTime wall_clock() const override;
@@ -45,6 +44,7 @@ class LoopRuntime : public AsioRuntime,
   virtual void schedule_turn() {}
   /// Another thread waits for the loop for long. Ends the process if it would wait for ever.
   virtual void check_loop_runs() {}
+  virtual bool loop_has_ended() const { return false; }
   SocketEvents& sockets() { return *context_.sockets; }
   /// Has the next wait end when the earliest timer is due.
   void arm_timer() { sockets().set_timer(turn_.timers().earliest()); }

@@ -2,7 +2,6 @@
 
 #include <openssl/x509.h>
 
-#include <boost/system/error_code.hpp>
 #include <string>
 
 namespace proa::detail {
@@ -17,7 +16,7 @@ struct TlsExpectation {
 std::string refusal_of(X509_STORE_CTX& verifying, const TlsExpectation& expected);
 
 /// What an error of OpenSSL means between two servers, and what to do.
-std::string tls_reason(const boost::system::error_code& error);
+std::string tls_reason(unsigned long error);
 
 /// Of the subject, for messages.
 std::string common_name(const X509* certificate);

@@ -2,31 +2,29 @@
 
 #include <memory>
 
-#include "proa/runtime/asio_runtime.hpp"
+#include "proa/port/runtime.hpp"
 #include "proa/runtime/detail/tls_stream.hpp"
 
 namespace proa::detail {
 
-/// Turns a plain stream into an encrypted one within a time limit. Destroying it cancels the
-/// attempt. Threads: the loop.
+/// Completes the handshake of a stream within a time limit. Destroying it cancels the attempt.
+/// Threads: the loop.
 class TlsHandshake {
  public:
   using Done = Fn<void(Result<std::unique_ptr<Stream>>)>;
 
-  TlsHandshake(std::shared_ptr<AsioRuntime> runtime, std::unique_ptr<Stream> plain,
-               TlsCredentials& credentials, Done done);
+  /// `done` runs once, after this call; it may destroy this object.
+  TlsHandshake(std::shared_ptr<Runtime> runtime, std::unique_ptr<TlsStream> stream,
+               Instant deadline, Done done);
   ~TlsHandshake();
   TlsHandshake(const TlsHandshake&) = delete;
   TlsHandshake& operator=(const TlsHandshake&) = delete;
 
-  /// `done` runs once, after this call; it may destroy this object.
-  void begin(TlsConnection::Side side, TlsExpectation expected, Instant deadline);
-
  private:
   void finish(Result<void> result);
 
-  std::shared_ptr<AsioRuntime> runtime_;
-  std::shared_ptr<TlsConnection> connection_;
+  std::shared_ptr<Runtime> runtime_;
+  std::unique_ptr<TlsStream> stream_;
   Done done_;
   TimerId timer_ = {};
 };

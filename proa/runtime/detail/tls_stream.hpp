@@ -1,6 +1,5 @@
 #pragma once
 
-#include <boost/asio/ssl/stream.hpp>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -8,90 +7,71 @@
 #include <string>
 #include <vector>
 
+#include "proa/port/runtime.hpp"
 #include "proa/port/stream_layer.hpp"
-#include "proa/runtime/detail/stream_socket.hpp"
-#include "proa/runtime/detail/tls_credentials.hpp"
-#include "proa/runtime/detail/tls_errors.hpp"
+#include "proa/runtime/detail/tls_engine.hpp"
 
 namespace proa::detail {
 
-/// The state of a TlsStream. Asio's open operations share it, since they may end after the stream
-/// was destroyed. One read is always open while no received byte waits. Threads: the loop.
-class TlsConnection : public std::enable_shared_from_this<TlsConnection> {
+/// An encrypted connection over a plain one. A write passes its bytes on inside the call, as far as
+/// there is room. The rest is sent later, or dropped if the stream is destroyed. Threads: the loop.
+class TlsStream final : public Stream {
  public:
-  enum class Side { dials, accepts };
+  /// After so many bytes in one direction the stream waits for a later turn. Encrypting a large
+  /// command at once would delay heartbeats.
+  static constexpr std::size_t kTurnBytesMax = std::size_t{2} << 20;
 
-  TlsConnection(boost::asio::io_context& io, std::unique_ptr<Stream> plain,
-                TlsCredentials& credentials);
+  /// `runtime` must outlive all calls but the destructor.
+  TlsStream(Runtime& runtime, std::unique_ptr<Stream> plain, std::unique_ptr<TlsEngine> engine);
+  ~TlsStream() override;
 
-  /// Verifies the other side's certificate, then runs `done` once unless close() is called before.
-  void handshake(Side side, TlsExpectation expected, Fn<void(Result<void>)> done);
-  void close();  ///< no callback runs afterwards
+  /// Verifies the other side's certificate. `done` runs once, after this call, and may destroy the
+  /// stream. It must have succeeded before the stream is used.
+  void handshake(Fn<void(Result<void>)> done);
 
-  Result<std::size_t> read_some(std::span<std::byte> buffer);
-  Result<std::size_t> write_some(std::span<const ByteView> pieces);
-  void when_readable(Fn<void()> callback);
-  void when_writable(Fn<void()> callback);
-  std::size_t unacknowledged_bytes() const;
-  const std::string& remote() const { return remote_; }
+  Result<std::size_t> read_some(std::span<std::byte> buffer) override;
+  Result<std::size_t> write_some(std::span<const ByteView> pieces) override;
+  void when_readable(Fn<void()> callback) override;
+  void when_writable(Fn<void()> callback) override;
+  std::size_t unacknowledged_bytes() const override;
+  std::string remote() const override { return plain_->remote(); }
 
  private:
-  using ErrorCode = boost::system::error_code;
+  using Stage = TlsEngine::Stage;
 
-  bool can_read() const { return !unread_.empty() || failed_; }
+  void continue_handshake();
+  bool input_has_ended() const { return engine_->stage() != Stage::open || read_failed_; }
+  bool output_has_ended() const;
+  Error failure() const;
+
+  bool can_read();
+  void receive();
+  void await_bytes();
   bool can_write() const;
-  Failure end();
-  void on_handshake(const ErrorCode& error);
-  void read_on();
-  void on_read(const ErrorCode& error, std::size_t bytes);
-  void write_on();
-  void on_written(const ErrorCode& error);
-  void fail_with(const ErrorCode& error);
-  std::string handshake_failure(const ErrorCode& error) const;
+  ByteView next_record(ByteView& piece, std::span<const ByteView>& later);
+  void send();
+
+  void count(std::size_t& of_turn, std::size_t bytes);
+  void watch();
   void notify();
   void notify_later();
 
-  const std::string remote_;
-  boost::asio::ssl::stream<StreamSocket> socket_;
-  TlsExpectation expected_ = {};
-  std::string refusal_ = {};  ///< why the other side's certificate was refused
-  Fn<void(Result<void>)> shaken_ = {};
-  bool is_encrypted_ = false;  ///< the handshake has succeeded
+  Runtime& runtime_;
+  std::unique_ptr<TlsEngine> engine_;
+  std::unique_ptr<Stream> plain_;
+  std::optional<Error> read_failed_ = {};   ///< of `plain_`
+  std::optional<Error> write_failed_ = {};  ///< of `plain_`
+  bool awaits_bytes_ = false;               ///< of `plain_`
+  bool awaits_room_ = false;                ///< of `plain_`
+  std::vector<std::byte> record_ = {};      ///< short pieces, joined
+  std::size_t read_in_turn_ = 0;
+  std::size_t written_in_turn_ = 0;
 
-  std::vector<std::byte> received_;
-  std::span<const std::byte> unread_ = {};  ///< of `received_`
-  std::vector<std::byte> sending_ = {};     ///< not empty: a write is open
-  std::vector<std::byte> waiting_ = {};     ///< to be sent after it
+  Fn<void(Result<void>)> handshake_done_ = {};
   Fn<void()> readable_ = {};
   Fn<void()> writable_ = {};
-  std::optional<Error> failed_ = {};  ///< set once the connection has ended
-};
-
-/// An encrypted connection. Bytes that are not sent yet are dropped when it is destroyed. Threads:
-/// the loop.
-class TlsStream final : public Stream {
- public:
-  explicit TlsStream(std::shared_ptr<TlsConnection> connection)
-      : connection_(std::move(connection)) {}
-  ~TlsStream() override { connection_->close(); }
-
-  Result<std::size_t> read_some(std::span<std::byte> buffer) override {
-    return connection_->read_some(buffer);
-  }
-  Result<std::size_t> write_some(std::span<const ByteView> pieces) override {
-    return connection_->write_some(pieces);
-  }
-  void when_readable(Fn<void()> callback) override {
-    connection_->when_readable(std::move(callback));
-  }
-  void when_writable(Fn<void()> callback) override {
-    connection_->when_writable(std::move(callback));
-  }
-  std::size_t unacknowledged_bytes() const override { return connection_->unacknowledged_bytes(); }
-  std::string remote() const override { return connection_->remote(); }
-
- private:
-  std::shared_ptr<TlsConnection> connection_;
+  bool will_notify_ = false;
+  std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);  ///< for tasks of the loop
 };
 
 }  // namespace proa::detail
