@@ -32,6 +32,7 @@ Result<RunningServer> start_server(const ServerOptions& options) {
     config.snapshot_threshold_bytes = options.compact_bytes;
     config.trailing_logs = kTrailingLogs;
   }
+  config.forward_to_leader = options.forwards;
   if (options.metrics) config.metrics = options.metrics;
 
   PROA_TRY(auto runtime, make_runtime());

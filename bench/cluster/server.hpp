@@ -16,6 +16,7 @@ struct ServerOptions {
   std::shared_ptr<MetricsSink> metrics = {};  ///< may be absent
   std::uint64_t compact_bytes = 0;            ///< of log between two snapshots; 0: no snapshots
   std::size_t state_bytes = 0;                ///< of a snapshot; 0: snapshots stay in memory
+  bool forwards = false;                      ///< Config::forward_to_leader
 };
 
 struct RunningServer {

@@ -23,6 +23,7 @@ ROUNDS = 1024
 TOLERANCES = {
     "disk_bytes_per_payload_byte": 10,
     "allocations_per_command": 25,
+    "allocations_if_forwarded": 25,
     "system_calls_per_command": 25,
     "syncs_per_command": 25,
     "instructions_per_command": 15,
@@ -51,14 +52,20 @@ def instructions(program, clients):
     return round((counts[1] - counts[0]) / (more - fewer) / clients)
 
 
-def measured(program):
+def rows_of(program, *options):
     with tempfile.TemporaryDirectory(prefix="proa-costs-") as folder:
-        done = subprocess.run([program, "--rounds", str(ROUNDS), "--data", folder], check=True,
+        done = subprocess.run([program, "--rounds", str(ROUNDS), "--data", folder, *options], check=True,
                               stdout=subprocess.PIPE, text=True)
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def measured(program):
     figures = {}
-    for row in map(json.loads, done.stdout.splitlines()):
+    for row in rows_of(program):
         clients = str(row["clients"])
         figures[clients] = {name: round(row[name], 3) for name in TOLERANCES if name in row}
+    [forwarded] = rows_of(program, "--at-follower", "--clients", "256")
+    figures["256"]["allocations_if_forwarded"] = round(forwarded["allocations_per_command"], 3)
     if shutil.which("valgrind"):
         for clients in COUNTED_ROUNDS:
             figures[str(clients)]["instructions_per_command"] = instructions(program, clients)

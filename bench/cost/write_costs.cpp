@@ -27,6 +27,7 @@ struct Arguments {
   std::vector<std::size_t> clients = {1, 16, 256};
   std::size_t rounds = 4096;
   std::size_t command_bytes = 256;
+  bool at_follower = false;
 };
 
 /// The bytes that this process has sent to disks. The journal of the file system is not in them.
@@ -43,13 +44,13 @@ std::uint64_t disk_bytes() {
 /// Each client proposes its next command when the last one has completed, until all are done.
 class FixedLoad {
  public:
-  FixedLoad(RunningServer& leader, std::size_t command_bytes, std::size_t commands)
-      : leader_(leader), command_(bytes_of(std::string(command_bytes, 'x'))), left_(commands) {}
+  FixedLoad(RunningServer& server, std::size_t command_bytes, std::size_t commands)
+      : server_(server), command_(bytes_of(std::string(command_bytes, 'x'))), left_(commands) {}
 
   /// Returns how many commands failed.
   std::size_t run(std::size_t clients) {
     clients_ = clients;
-    leader_.runtime->loop().post([this, clients] {
+    server_.runtime->loop().post([this, clients] {
       for (std::size_t client = 0; client < clients; ++client)
         propose();
     });
@@ -64,13 +65,13 @@ class FixedLoad {
       return;
     }
     --left_;
-    leader_.raft->apply(command_).then([this](const Result<Applied>& applied) {
+    server_.raft->apply(command_).then([this](const Result<Applied>& applied) {
       if (!applied) ++errors_;
       propose();
     });
   }
 
-  RunningServer& leader_;
+  RunningServer& server_;
   const SharedBytes command_;
   std::size_t left_;
   std::size_t errors_ = 0;
@@ -96,14 +97,16 @@ Result<json::object> measure(const Arguments& arguments, std::size_t clients) {
       PROA_TRY(RunningServer server, start_server({.id = id,
                                                    .servers = configuration,
                                                    .data = arguments.data + "/" + id,
-                                                   .leads = i == 1}));
+                                                   .leads = i == 1,
+                                                   .forwards = arguments.at_follower}));
       servers.push_back(std::move(server));
     }
     RunningServer& leader = servers.back();
     PROA_TRY(wait_until_leading(*leader.raft));
     const CallCounts calls_before = calls_so_far();
     const std::uint64_t batches_before = leader.log->counters().batches;
-    const std::size_t errors = FixedLoad(leader, arguments.command_bytes, commands).run(clients);
+    RunningServer& called = arguments.at_follower ? servers.front() : leader;
+    const std::size_t errors = FixedLoad(called, arguments.command_bytes, commands).run(clients);
     calls = calls_so_far() - calls_before;
     batches = leader.log->counters().batches - batches_before;
     if (errors > 0) return fail(Errc::io_error, std::to_string(errors) + " commands failed");
@@ -157,6 +160,7 @@ int main(int argc, char** argv) {
       ->delimiter(',');
   app.add_option("--rounds", arguments.rounds, "commands of each client");
   app.add_option("--bytes", arguments.command_bytes, "bytes of a command");
+  app.add_flag("--at-follower", arguments.at_follower, "a follower forwards the commands");
   CLI11_PARSE(app, argc, argv);
   return proa::bench::run(std::move(arguments));
 }
