@@ -59,6 +59,7 @@ def serve_clients(cluster: Cluster, leader: str, follower: str) -> None:
     for command in OTHER_COMMANDS:
         send(port, 20, 8, 20_000, *command)
     send(cluster.member(follower).clients, 50, 1, 20_000, "-t", "set,get")
+    send(cluster.member(follower).clients, 50, 16, 100_000, "-t", "set,get")
 
 
 def catch_up(cluster: Cluster, leader: str, follower: str) -> None:
