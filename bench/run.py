@@ -6,10 +6,12 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
-tail, server, commands, pipeline, etcd, pauses, start, restart, memory, restores, transfer and failover.
+tail, server, commands, setups, pipeline, etcd, pauses, start, restart, memory, restores, transfer and
+failover.
 Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
 --docs also writes tables, bars and a plot to docs/. The second line of options is for writes and machine;
---against also measures the programs of another build. The exit status is 1 only if a command failed.
+--against also measures the programs of another build, for writes and setups.
+The exit status is 1 only if a command failed.
 """
 
 import argparse
@@ -21,6 +23,7 @@ import tempfile
 import beside_etcd
 import core_alone
 import failover
+import follower_and_tls
 import large_snapshot
 import loads
 import long_log
@@ -134,6 +137,16 @@ def measure_commands(arguments: argparse.Namespace) -> tuple[list[str], list[tab
     return [f"Requests a second, median of {rounds}:", redis_benchmark.server_table(rates)], []
 
 
+def measure_setups(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    if why := memory.missing():
+        return [f"Followers and TLS are skipped: {why}"], []
+    rounds, share = (1, 0.05) if arguments.quick else (15, 1.0)
+    other = arguments.against / "proa" if arguments.against else None
+    with folder_for(arguments, "setups") as folder:
+        rates = follower_and_tls.measure(arguments.binaries / "proa", other, folder, rounds, share)
+    return [f"Requests a second, median of {rounds}:", redis_benchmark.server_table(rates)], []
+
+
 def measure_pipeline(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
     if why := redis_benchmark.missing():
         return [f"Long pipelines are skipped: {why}"], []
@@ -222,8 +235,8 @@ def measure_failover(arguments):
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
          "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
-         "commands": measure_commands, "pipeline": measure_pipeline, "etcd": measure_etcd,
-         "pauses": measure_pauses, "start": measure_start, "restart": measure_restart,
+         "commands": measure_commands, "setups": measure_setups, "pipeline": measure_pipeline,
+         "etcd": measure_etcd, "pauses": measure_pauses, "start": measure_start, "restart": measure_restart,
          "memory": measure_memory, "restores": measure_restores, "transfer": measure_transfer,
          "failover": measure_failover}
 
