@@ -85,15 +85,20 @@ bool set_time(ASN1_TIME* time, Duration from_now) {
                             nullptr) != nullptr;
 }
 
+bool set_subject(X509& certificate, const std::string& name) {
+  const std::unique_ptr<X509_NAME, Release<::X509_NAME_free>> subject{::X509_NAME_new()};
+  return subject != nullptr &&
+         ::X509_NAME_add_entry_by_NID(subject.get(), NID_commonName, MBSTRING_UTF8,
+                                      reinterpret_cast<const unsigned char*>(name.data()),
+                                      static_cast<int>(name.size()), -1, 0) == 1 &&
+         ::X509_set_subject_name(&certificate, subject.get()) == 1;
+}
+
 bool describe(X509& certificate, EVP_PKEY& key, const CertificateOptions& options) {
-  const auto* const name = reinterpret_cast<const unsigned char*>(options.name.data());
   return ::X509_set_version(&certificate, X509_VERSION_3) == 1 && set_serial(certificate) &&
          set_time(::X509_getm_notBefore(&certificate), options.valid_from) &&
          set_time(::X509_getm_notAfter(&certificate), options.valid_until) &&
-         ::X509_set_pubkey(&certificate, &key) == 1 &&
-         ::X509_NAME_add_entry_by_NID(::X509_get_subject_name(&certificate), NID_commonName,
-                                      MBSTRING_UTF8, name, static_cast<int>(options.name.size()),
-                                      -1, 0) == 1;
+         ::X509_set_pubkey(&certificate, &key) == 1 && set_subject(certificate, options.name);
 }
 
 std::string text_in(BIO* bio) {

@@ -78,11 +78,14 @@ std::string_view reason_of_alert(int reason) {
 }  // namespace
 
 std::string common_name(const X509* certificate) {
-  std::array<char, 256> text = {};
-  const int length =
-      ::X509_NAME_get_text_by_NID(::X509_get_subject_name(certificate), NID_commonName, text.data(),
-                                  static_cast<int>(text.size()));
-  return length > 0 ? std::string{text.data(), static_cast<std::size_t>(length)} : "without a name";
+  constexpr int kBytesMax = 255;
+  const X509_NAME* const subject = ::X509_get_subject_name(certificate);
+  const int at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  const ASN1_STRING* const name =
+      at < 0 ? nullptr : ::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at));
+  if (name == nullptr || ::ASN1_STRING_length(name) <= 0) return "without a name";
+  const unsigned char* const text = ::ASN1_STRING_get0_data(name);
+  return {text, text + std::min(::ASN1_STRING_length(name), kBytesMax)};
 }
 
 std::string text_of(const ASN1_TIME* time) {

@@ -17,9 +17,13 @@ constexpr Duration kPauseMin = std::chrono::milliseconds{100};  ///< between two
 constexpr Duration kWarnBefore = std::chrono::hours{14 * 24};
 constexpr Duration kWarnEvery = std::chrono::hours{24};
 
+bool is_after(const ASN1_TIME* date, std::time_t time) {
+  return ::ASN1_TIME_cmp_time_t(date, time) > 0;
+}
+
 bool is_valid_at(const X509* certificate, std::time_t time) {
-  return ::X509_cmp_time(::X509_get0_notBefore(certificate), &time) < 0 &&
-         ::X509_cmp_time(::X509_get0_notAfter(certificate), &time) > 0;
+  return !is_after(::X509_get0_notBefore(certificate), time) &&
+         is_after(::X509_get0_notAfter(certificate), time);
 }
 
 }  // namespace
@@ -99,13 +103,13 @@ Result<void> TlsFilesWatch::use(TlsFiles files) {
 
 void TlsFilesWatch::warn_before_end() {
   if (runtime_->now() < next_warning_) return;
-  std::time_t now = wall_time().unix_seconds;
-  std::time_t soon = now + kWarnBefore / std::chrono::seconds{1};
+  const std::time_t now = wall_time().unix_seconds;
+  const std::time_t soon = now + (kWarnBefore / std::chrono::seconds{1});
   const X509* const first = credentials_->first_to_expire.get();
   const ASN1_TIME* const end = ::X509_get0_notAfter(first);
-  if (::X509_cmp_time(end, &soon) > 0) return;
+  if (is_after(end, soon)) return;
   next_warning_ = runtime_->now() + kWarnEvery;
-  const bool is_over = ::X509_cmp_time(end, &now) <= 0;
+  const bool is_over = !is_after(end, now);
   const std::string of =
       first == credentials_->own ? "" : "the CA '" + common_name(first) + "' of ";
   runtime_->context().logger->log(
