@@ -1,6 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-foreach(tool check_layers condition_scanner paper_map proa_library words)
+foreach(tool check_layers condition_scanner paper_map proa_library setup words)
   add_test(NAME tools.${tool} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${tool}_test.py)
 endforeach()
 add_test(NAME tools.this_tree COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_layers)
