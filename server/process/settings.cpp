@@ -18,7 +18,7 @@ char in_lower_case(char letter) {
   return letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
 }
 
-std::string quoted(std::string_view text) { return "'" + std::string{text} + "'"; }
+std::string in_quotes(std::string_view text) { return "'" + std::string{text} + "'"; }
 
 Result<void> set_name(Settings& settings, std::string_view value) {
   PROA_TRY(check_name(value));
@@ -41,7 +41,7 @@ Result<void> set_data(Settings& settings, std::string_view value) {
   // A new directory would hide the data in the one that was meant.
   std::error_code unknown;
   if (const auto slip = slip_in(value); !slip.empty() && !std::filesystem::exists(value, unknown)) {
-    return invalid("the path " + std::string{slip} + ": " + quoted(value) +
+    return invalid("the path " + std::string{slip} + ": " + in_quotes(value) +
                    "; correct it, or create this directory if it is meant");
   }
   settings.data = value;
@@ -113,7 +113,7 @@ Result<std::uint64_t> parse_count(std::string_view value) {
   const char* const end = std::to_address(value.end());
   const auto [stopped, error] = std::from_chars(std::to_address(value.begin()), end, number);
   if (value.empty() || error != std::errc{} || stopped != end)
-    return invalid(quoted(value) + " is not a number; write digits only");
+    return invalid(in_quotes(value) + " is not a number; write digits only");
   return number;
 }
 
@@ -140,7 +140,7 @@ Result<Enumeration> one_of(const std::array<std::pair<std::string_view, Enumerat
     if (word == value) return meaning;
     allowed += (allowed.empty() ? "" : ", ") + std::string{word};
   }
-  return invalid(quoted(value) + " is not one of " + allowed);
+  return invalid(in_quotes(value) + " is not one of " + allowed);
 }
 
 Result<void> set_log_level(Settings& settings, std::string_view value) {
@@ -337,7 +337,7 @@ Result<Duration> parse_duration(std::string_view text) {
     if (unit == "s") return Duration{std::chrono::seconds{number}};
     if (unit == "m") return Duration{std::chrono::minutes{number}};
   }
-  return invalid(quoted(text) +
+  return invalid(in_quotes(text) +
                  " is not a time; write a number up to 1000000 and a unit (us, ms, s or m), for "
                  "example 250ms");
 }
@@ -356,7 +356,7 @@ Result<std::uint64_t> parse_bytes(std::string_view text) {
   if (error == std::errc{} && found != kUnits.end() && number <= (kMost << 30) >> found->second) {
     return number << found->second;
   }
-  return invalid(quoted(text) +
+  return invalid(in_quotes(text) +
                  " is not a size; write a number of bytes, or one with the unit kb, mb or gb, for "
                  "example 512mb");
 }
@@ -368,7 +368,7 @@ Result<std::vector<ListedServer>> parse_cluster(std::string_view text) {
     text.remove_prefix(std::min(text.size(), item.size() + 1));
     const std::size_t equals = item.find('=');
     if (equals == std::string_view::npos) {
-      return invalid(quoted(item) +
+      return invalid(in_quotes(item) +
                      " is not a server; write name=host:port for each server, separated by commas");
     }
     ListedServer listed{.name = std::string{item.substr(0, equals)}};

@@ -9,7 +9,7 @@ namespace {
 constexpr std::size_t kDrawnMax = 14;
 constexpr std::size_t kColumns = 3;  // between two times
 
-std::string quoted(const Value& value) { return value ? "'" + *value + "'" : "nothing"; }
+std::string in_quotes(const Value& value) { return value ? "'" + *value + "'" : "nothing"; }
 
 /// The operations without a place, and the last ones of the order.
 std::vector<std::size_t> to_draw(const Unexplained& unexplained) {
@@ -60,14 +60,14 @@ std::string bar_of(const Operation& operation, const Columns& columns) {
 
 std::string describe(const Operation& operation) {
   const std::string answer =
-      operation.answered ? " = " + quoted(operation.answer) : ", outcome unknown";
+      operation.answered ? " = " + in_quotes(operation.answer) : ", outcome unknown";
   switch (operation.kind) {
     case Operation::Kind::read:
       return "read" + answer;
     case Operation::Kind::write:
       return "write '" + operation.input + "'" + (operation.answered ? "" : answer);
     case Operation::Kind::compare_and_set:
-      return "set " + quoted(operation.expected) + " to '" + operation.input + "'" + answer;
+      return "set " + in_quotes(operation.expected) + " to '" + operation.input + "'" + answer;
     case Operation::Kind::remove:
       return "remove" + answer;
     case Operation::Kind::increment:
@@ -81,7 +81,7 @@ std::string draw(const Unexplained& unexplained) {
   const Columns columns = columns_of(unexplained, drawn);
   std::string text = "no order exists; the longest one found has " +
                      std::to_string(unexplained.order.size()) + " operations and ends with " +
-                     quoted(unexplained.held) + ", and those marked have no place in it:\n";
+                     in_quotes(unexplained.held) + ", and those marked have no place in it:\n";
   for (const std::size_t number : drawn) {
     const Operation& operation = unexplained.operations[number];
     std::string line = "  c" + std::to_string(operation.client) + " ";

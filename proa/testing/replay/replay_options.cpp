@@ -12,7 +12,7 @@ constexpr char kShrink[] = "PROA_SHRINK";
 constexpr char kTape[] = "PROA_TAPE";
 constexpr char kTrace[] = "PROA_TRACE";
 
-std::string quoted(const std::string& word) {
+std::string in_quotes(const std::string& word) {
   const bool is_plain = word.find_first_of(" \t\"'$&*?;<>()|\\`!#~{}[]") == std::string::npos;
   if (is_plain && !word.empty()) return word;
   std::string text = "'";
@@ -32,7 +32,7 @@ std::string command_line() {
       word += static_cast<char>(letter);
       continue;
     }
-    text += " " + quoted(word);
+    text += " " + in_quotes(word);
     word.clear();
   }
   return text.empty() ? " <this program>" : text;
@@ -62,7 +62,7 @@ std::string replay_command(std::uint64_t seed) {
 }
 
 std::string replay_command(const std::string& tape) {
-  return std::string{kTape} + "=" + quoted(tape) + command_line();
+  return std::string{kTape} + "=" + in_quotes(tape) + command_line();
 }
 
 }  // namespace proa::testing
