@@ -94,6 +94,13 @@ std::string sorted(std::string_view command, const std::string& reply) {
   return text;
 }
 
+/// The reply to DUMP ends with the version of its format, a checksum and CRLF.
+std::string without_version(const std::string& reply) {
+  constexpr std::size_t kEndBytes = 2 + 8 + 2;
+  const bool is_dump = reply.front() == '$' && reply.size() > kEndBytes;
+  return is_dump ? reply.substr(0, reply.size() - kEndBytes) : reply;
+}
+
 class RedisComparison : public ::testing::TestWithParam<resp::Protocol> {
  public:
   void SetUp() override {
@@ -101,6 +108,7 @@ class RedisComparison : public ::testing::TestWithParam<resp::Protocol> {
     reference = std::make_unique<ReferenceServer>();
     own.protocol = GetParam();
     reference->ask({"HELLO", std::to_string(static_cast<int>(GetParam()))});
+    is_redis_7_0 = reference->ask({"INFO"}).find("redis_version:7.0.") != std::string::npos;
   }
 
   /// The clock of redis-server.
@@ -122,6 +130,8 @@ class RedisComparison : public ::testing::TestWithParam<resp::Protocol> {
       ASSERT_EQ(reply.front(), expected.front());
     } else if (command == "scan" || command == "keys") {
       ASSERT_EQ(sorted(command, reply), sorted(command, expected)) << shown(words);
+    } else if (command == "dump" && !is_redis_7_0) {
+      ASSERT_EQ(without_version(reply), without_version(expected)) << shown(words);
     } else {
       ASSERT_EQ(reply, expected) << shown(words);
     }
@@ -143,6 +153,7 @@ class RedisComparison : public ::testing::TestWithParam<resp::Protocol> {
   std::unique_ptr<ReferenceServer> reference;
   OwnServer own;
   WallTime time = {};
+  bool is_redis_7_0 = false;  ///< where versions differ, Proa answers as this one
 };
 
 TEST_P(RedisComparison, RandomRequestsHaveTheSameReplies) {
@@ -200,6 +211,7 @@ TEST_P(RedisComparison, CompressedDumpsCanBeRestored) {
 }
 
 TEST_P(RedisComparison, TheSameCursorsAreValid) {
+  if (!is_redis_7_0) GTEST_SKIP() << "SKIPPED: this version of Redis reads cursors in another way";
   compare({"FLUSHALL"});
   for (const char* cursor :
        {"", "0", "+0", "-0", "-1", "+", "-", " 0", "0 ", "0x1", "1e1", "007",

@@ -15,12 +15,13 @@
 
 #include "kv/limits.hpp"
 #include "proa/base/assert.hpp"
+#include "proa/base/detail/ascii.hpp"
 #include "server/redis/reply_parser.hpp"
 
 namespace proa::kv {
 namespace {
 
-constexpr std::string_view kReady = "ready to accept connections";  // at the socket
+constexpr std::string_view kReady = "ready to accept connections";
 
 /// redis-check-rdb is the same program: it is a server if it is started by the name redis-server.
 std::string path_of_program() {
@@ -39,7 +40,7 @@ std::string path_of_program() {
 void wait_until_ready(int output) {
   std::string log;
   std::array<char, 4096> buffer = {};
-  while (log.find(kReady) == std::string::npos) {
+  while (to_lower(log).find(kReady) == std::string::npos) {
     const ssize_t got = ::read(output, buffer.data(), buffer.size());
     PROA_ASSERT(got > 0);  // redis-server has ended
     log.append(buffer.data(), static_cast<std::size_t>(got));
