@@ -12,8 +12,8 @@
 namespace proa {
 
 /// The certificates of one server, in files in PEM format. The files are read again when their
-/// content changes; open connections go on with the certificates they began with. Files whose
-/// certificate `ca_file` refuses do not replace files whose certificate it accepts.
+/// content changes; open connections go on with the certificates they began with. Files that fail a
+/// handshake with themselves do not replace files that pass it.
 struct TlsOptions {
   std::string ca_file = {};           ///< the CAs that sign the certificates of all servers
   std::string certificate_file = {};  ///< of this server; intermediate CAs follow it

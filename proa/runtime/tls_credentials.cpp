@@ -2,8 +2,8 @@
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
@@ -11,7 +11,7 @@
 #include <tuple>
 
 #include "proa/runtime/detail/system_error.hpp"
-#include "proa/runtime/detail/tls_errors.hpp"
+#include "proa/runtime/detail/tls_engine.hpp"
 
 namespace proa::detail {
 namespace {
@@ -84,6 +84,14 @@ std::shared_ptr<X509> first_to_expire(SSL_CTX* context) {
   return {first, ::X509_free};
 }
 
+void pass_bytes(TlsEngine& sender, TlsEngine& receiver) {
+  while (const std::size_t bytes = std::min(sender.unsent().size(), receiver.space().size())) {
+    std::ranges::copy(sender.unsent().first(bytes), receiver.space().begin());
+    sender.sent(bytes);
+    receiver.received(bytes);
+  }
+}
+
 }  // namespace
 
 Result<TlsFiles> read_tls_files(const TlsOptions& options) {
@@ -127,18 +135,22 @@ Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& o
   return credentials;
 }
 
-std::string refusal_of_own(TlsCredentials& credentials, const TlsOptions& options,
-                           std::time_t time) {
-  for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
-    const Verifying verifying = verifying_own(credentials.context.native_handle());
-    if (verifying == nullptr) return "no memory to verify " + options.certificate_file;
-    ::X509_STORE_CTX_set_time(verifying.get(), 0, time);
-    const bool accepted = ::X509_STORE_CTX_set_purpose(verifying.get(), purpose) == 1 &&
-                          ::X509_verify_cert(verifying.get()) == 1;
-    ::ERR_clear_error();
-    if (!accepted) return refusal_of(*verifying, {.ca_file = options.ca_file});
+std::string refusal_of_own(TlsCredentials& credentials, const TlsOptions& options) {
+  using Stage = TlsEngine::Stage;
+  constexpr int kStepsMax = 16;  // a handshake has up to 6
+  const TlsExpectation expected{.name = options.server_name, .ca_file = options.ca_file};
+  TlsEngine client{*credentials.context.native_handle(), TlsSide::dials, expected};
+  TlsEngine server{*credentials.context.native_handle(), TlsSide::accepts, expected};
+  for (int step = 0; step < kStepsMax; ++step) {
+    TlsEngine& sender = step % 2 == 0 ? client : server;
+    TlsEngine& receiver = step % 2 == 0 ? server : client;
+    sender.continue_handshake();
+    if (sender.stage() == Stage::failed) return sender.failure();
+    if (receiver.stage() == Stage::failed) return receiver.failure();
+    if (client.stage() == Stage::open && server.stage() == Stage::open) return {};
+    pass_bytes(sender, receiver);
   }
-  return {};
+  return "a handshake with it does not end";
 }
 
 }  // namespace proa::detail

@@ -70,6 +70,10 @@ std::string_view reason_of_alert(int reason) {
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
       return "the two sides have no version of TLS in common; 1.2 is the oldest that is allowed";
+    case SSL_R_EXCESSIVE_MESSAGE_SIZE:
+      return "a message of the handshake is too large; use less than 100 KiB of certificates";
+    case SSL_R_NO_SHARED_CIPHER:
+      return "no shared cipher; allow TLS 1.3 on both sides, or use a key for P-256, P-384 or RSA";
     default:
       return "";
   }

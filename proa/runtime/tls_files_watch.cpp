@@ -92,9 +92,11 @@ Result<void> TlsFilesWatch::use(TlsFiles files) {
                                              text_of(::X509_get0_notAfter(next->own)));
   }
   // Open connections would go on, so only the next restart or election would show the fault.
-  if (credentials_ && refusal_of_own(*credentials_, options_, now).empty()) {
-    if (const std::string why = refusal_of_own(*next, options_, now); !why.empty())
+  if (const std::string why = credentials_ ? refusal_of_own(*next, options_) : ""; !why.empty()) {
+    if (refusal_of_own(*credentials_, options_).empty())
       return refused(Errc::invalid_config, options_.certificate_file + ": " + why);
+    runtime_->context().logger->log(
+        LogLevel::warn, options_.certificate_file + " still fails a handshake with itself: " + why);
   }
   credentials_ = std::move(next);
   files_ = std::move(files);

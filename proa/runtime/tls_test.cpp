@@ -366,6 +366,42 @@ TEST_F(Tls, KeepsItsCertificateUntilItsCaFileAcceptsTheChangedOne) {
   log_->wait_for("new connections use the changed ");
 }
 
+TEST_F(Tls, KeepsItsCertificateIfTheChangedOneFailsAHandshake) {
+  TlsOptions files = good("n1");
+  files.server_name = "127.0.0.1";
+  layer_ = layer_with(files);
+  dialler_ = layer_with(good("n2"));
+  connect();
+  const auto replace = [&](CertifiedKey next, int added_cas, const std::string& line) {
+    for (int added = 0; added < added_cas; ++added)
+      next.certificate += other_ca_.certificate;  // about 380 bytes in a handshake
+    TlsTestFiles::put(files.certificate_file, next.certificate);
+    TlsTestFiles::put(files.key_file, next.key);
+    log_->wait_for(line);
+    EXPECT_EQ(dial_error(layer_->local_address().value).detail, "connected") << line;
+  };
+  const CertifiedKey next =
+      make_server_certificate(ca_, {.name = "n1", .hosts = {"127.0.0.1"}}).value();
+  const auto with_key_for = [&](const char* curve) {
+    return signed_again({.certificate = next.certificate, .key = make_key_for(curve)}, ca_);
+  };
+  replace(next, 300, "tls.crt: a message of the handshake is too large");
+  replace(next, 400, "tls.crt: the certificates of this side are too large");
+  replace(with_key_for("secp256k1"), 0, "tls.crt: no shared cipher; ");
+  replace(make_server_certificate(ca_, {.name = "n3"}).value(), 0, "and not for 127.0.0.1");
+  replace(with_key_for("P-384"), 240, "new connections use the changed ");
+}
+
+TEST_F(Tls, TakesAnyCertificateInPlaceOfOneThatFailsAHandshake) {
+  TlsOptions files = good("n1");
+  files.server_name = "only-the-others";
+  layer_ = layer_with(files);
+  good("n1");
+  EXPECT_THAT(
+      log_->wait_for("new connections use the changed "),
+      HasSubstr("tls.crt still fails a handshake with itself: the certificate 'n1' is for"));
+}
+
 TEST_F(Tls, TakesANewCaInThreeSteps) {
   const TlsOptions files = good("n1");
   layer_ = layer_with(files);

@@ -3,7 +3,6 @@
 #include <openssl/x509.h>
 
 #include <boost/asio/ssl/context.hpp>
-#include <ctime>
 #include <memory>
 #include <string>
 
@@ -33,8 +32,8 @@ struct TlsCredentials {
 Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& options,
                                                              const TlsFiles& files);
 
-/// Why a server with the same CA file would refuse our certificate at `time`. Empty: it would not.
-std::string refusal_of_own(TlsCredentials& credentials, const TlsOptions& options,
-                           std::time_t time);
+/// Why two servers that both have these credentials could not connect. Empty: they could.
+/// It runs their handshake in memory.
+std::string refusal_of_own(TlsCredentials& credentials, const TlsOptions& options);
 
 }  // namespace proa::detail

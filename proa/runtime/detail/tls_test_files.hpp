@@ -32,31 +32,44 @@ inline std::string text_in(const TestBio& bio) {
   return {text, static_cast<std::size_t>(size)};
 }
 
-/// make_server_certificate makes only keys for P-256.
-inline std::string make_ed25519_key() {
-  const TestKey key{::EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), ::EVP_PKEY_free};
+inline std::string pem_of(const TestKey& key) {
   const TestBio out = bio_with("");
   EXPECT_EQ(::PEM_write_bio_PrivateKey(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr),
             1);
   return text_in(out);
 }
 
-inline CertifiedKey make_intermediate_ca(const CertifiedKey& root,
-                                         const CertificateOptions& options) {
-  const auto certificate_of = [](const CertifiedKey& ca) {
+/// make_server_certificate makes only keys for P-256.
+inline std::string make_ed25519_key() {
+  return pem_of({::EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), ::EVP_PKEY_free});
+}
+inline std::string make_key_for(const char* curve) {
+  return pem_of({::EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", curve), ::EVP_PKEY_free});
+}
+
+/// The certificate gets `made.key` as its key, and `ca` as its issuer.
+inline CertifiedKey signed_again(const CertifiedKey& made, const CertifiedKey& ca) {
+  const auto certificate_of = [](const CertifiedKey& owner) {
     return TestCertificate{
-        ::PEM_read_bio_X509(bio_with(ca.certificate).get(), nullptr, nullptr, nullptr),
+        ::PEM_read_bio_X509(bio_with(owner.certificate).get(), nullptr, nullptr, nullptr),
         ::X509_free};
   };
-  const CertifiedKey made = make_ca(options).value();
+  const auto key_of = [](const CertifiedKey& owner) {
+    return TestKey{::PEM_read_bio_PrivateKey(bio_with(owner.key).get(), nullptr, nullptr, nullptr),
+                   ::EVP_PKEY_free};
+  };
   const TestCertificate certificate = certificate_of(made);
-  const TestKey key{::PEM_read_bio_PrivateKey(bio_with(root.key).get(), nullptr, nullptr, nullptr),
-                    ::EVP_PKEY_free};
-  ::X509_set_issuer_name(certificate.get(), ::X509_get_subject_name(certificate_of(root).get()));
-  EXPECT_GT(::X509_sign(certificate.get(), key.get(), ::EVP_sha256()), 0);
+  ::X509_set_pubkey(certificate.get(), key_of(made).get());
+  ::X509_set_issuer_name(certificate.get(), ::X509_get_subject_name(certificate_of(ca).get()));
+  EXPECT_GT(::X509_sign(certificate.get(), key_of(ca).get(), ::EVP_sha256()), 0);
   const TestBio out = bio_with("");
   EXPECT_EQ(::PEM_write_bio_X509(out.get(), certificate.get()), 1);
   return {.certificate = text_in(out), .key = made.key};
+}
+
+inline CertifiedKey make_intermediate_ca(const CertifiedKey& root,
+                                         const CertificateOptions& options) {
+  return signed_again(make_ca(options).value(), root);
 }
 
 /// A directory with the certificates of several servers.
