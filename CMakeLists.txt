@@ -6,7 +6,12 @@ option(PROA_INSTALL "Prepare what `cmake --install` installs" ${PROJECT_IS_TOP_L
 option(PROA_TESTS "Build the program, tests, benchmarks and interoperability programs" ${PROJECT_IS_TOP_LEVEL})
 option(PROA_TLS "Encrypt connections between servers, with OpenSSL" ON)
 option(PROA_JEMALLOC "The program `proa` allocates its memory with jemalloc, if that is installed" ON)
-option(PROA_WERROR "Treat warnings in our own code as errors" ${PROA_TESTS})
+# Each new compiler has new warnings. They must not stop the build of a user.
+set(proa_werror_default OFF)
+if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 19)[.]")
+  set(proa_werror_default ${PROA_TESTS})
+endif()
+option(PROA_WERROR "Treat warnings in our own code as errors" ${proa_werror_default})
 option(PROA_MUTANTS "Compile in the known bugs that the simulator must find (test only)" OFF)
 option(PROA_FUZZ "Build the fuzzers of the parsers, which needs clang" OFF)
 option(PROA_PRECOMPILE "Read the standard headers once, from a precompiled header" OFF)
