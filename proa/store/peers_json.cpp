@@ -47,7 +47,7 @@ Result<Server> server_of(const json::value& value) {
 }  // namespace
 
 Result<Configuration> parse_peers_json(std::string_view text) {
-  json::error_code error;
+  boost::system::error_code error;
   const json::value parsed = json::parse({text.data(), text.size()}, error);
   if (error) return invalid("not valid JSON: " + error.message());
   if (!parsed.is_array() && !parsed.is_null()) return invalid("not a list of servers");

@@ -220,7 +220,7 @@ std::string encode_meta(const MetaFile& file) {
 
 Result<MetaFile> decode_meta(std::string_view line) {
   PROA_TRY(check_own_crc(line));
-  json::error_code error;
+  boost::system::error_code error;
   const json::value parsed = json::parse({line.data(), line.size()}, error);
   if (error) return malformed("not valid JSON: " + error.message());
   if (!parsed.is_object()) return malformed("not a JSON object");
