@@ -22,7 +22,7 @@ proa_library(runtime
           loop_takeover_test.cpp moved_name_test.cpp net_over_tcp_test.cpp open_test.cpp os_thread_test.cpp posix_file_system_test.cpp
           queued_logger_test.cpp socket_events_test.cpp spdlog_logger_test.cpp streams_test.cpp tcp_test.cpp three_servers_test.cpp timer_heap_test.cpp
           byte_pipe_threads_test.cpp foreign_snapshot_files_test.cpp post_queue_test.cpp removed_files_test.cpp
-          tls_stream_test.cpp tls_test.cpp turn_test.cpp watchdog_test.cpp
+          tls_files_test.cpp tls_stream_test.cpp tls_test.cpp turn_test.cpp watchdog_test.cpp
   TEST_DEPS wire
   LINK    Threads::Threads Boost::headers CLI11::CLI11 ${openssl} spdlog::spdlog)
 
