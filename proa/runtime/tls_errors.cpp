@@ -14,12 +14,31 @@
 namespace proa::detail {
 namespace {
 
+constexpr std::size_t kPrintedBytesMax = 255;  ///< enough for a host name
+
+/// What `print` writes to its BIO, cut after kPrintedBytesMax. Empty: it failed.
+template <class Print>
+std::string printed(const Print& print) {
+  const std::unique_ptr<BIO, int (*)(BIO*)> out{::BIO_new(::BIO_s_mem()), ::BIO_free};
+  if (out == nullptr || print(out.get()) <= 0) return {};
+  std::array<char, kPrintedBytesMax> text = {};
+  const int length = ::BIO_read(out.get(), text.data(), static_cast<int>(text.size()));
+  return std::string{text.data(), static_cast<std::size_t>(std::max(length, 0))} +
+         (::BIO_ctrl_pending(out.get()) > 0 ? "..." : "");
+}
+
+/// Escapes all but printable ASCII, so that a name cannot add lines to a log.
+std::string escaped(const ASN1_STRING* name) {
+  constexpr unsigned long kFlags =
+      ASN1_STRFLGS_UTF8_CONVERT | ASN1_STRFLGS_ESC_CTRL | ASN1_STRFLGS_ESC_MSB;
+  return printed([name](BIO* out) { return ::ASN1_STRING_print_ex(out, name, kFlags); });
+}
+
 std::string text_of(const GENERAL_NAME& name) {
-  if (name.type != GEN_DNS && name.type != GEN_IPADD) return {};
-  const ASN1_STRING* const value = name.type == GEN_DNS ? name.d.dNSName : name.d.iPAddress;
-  const unsigned char* const data = ::ASN1_STRING_get0_data(value);
-  const auto size = static_cast<std::size_t>(::ASN1_STRING_length(value));
-  if (name.type == GEN_DNS) return {reinterpret_cast<const char*>(data), size};
+  if (name.type == GEN_DNS) return escaped(name.d.dNSName);
+  if (name.type != GEN_IPADD) return {};
+  const unsigned char* const data = ::ASN1_STRING_get0_data(name.d.iPAddress);
+  const auto size = static_cast<std::size_t>(::ASN1_STRING_length(name.d.iPAddress));
   boost::asio::ip::address_v4::bytes_type v4 = {};
   boost::asio::ip::address_v6::bytes_type v6 = {};
   if (size == v4.size()) {
@@ -82,22 +101,16 @@ std::string_view reason_of_alert(int reason) {
 }  // namespace
 
 std::string common_name(const X509* certificate) {
-  constexpr int kBytesMax = 255;
   const X509_NAME* const subject = ::X509_get_subject_name(certificate);
   const int at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  const ASN1_STRING* const name =
-      at < 0 ? nullptr : ::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at));
-  if (name == nullptr || ::ASN1_STRING_length(name) <= 0) return "without a name";
-  const unsigned char* const text = ::ASN1_STRING_get0_data(name);
-  return {text, text + std::min(::ASN1_STRING_length(name), kBytesMax)};
+  const std::string name =
+      at < 0 ? "" : escaped(::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
+  return name.empty() ? "without a name" : name;
 }
 
 std::string text_of(const ASN1_TIME* time) {
-  const std::unique_ptr<BIO, int (*)(BIO*)> out{::BIO_new(::BIO_s_mem()), ::BIO_free};
-  std::array<char, 64> text = {};
-  if (out == nullptr || ::ASN1_TIME_print(out.get(), time) != 1) return "an unknown date";
-  const int length = ::BIO_read(out.get(), text.data(), static_cast<int>(text.size()));
-  return {text.data(), static_cast<std::size_t>(std::max(length, 0))};
+  const std::string text = printed([time](BIO* out) { return ::ASN1_TIME_print(out, time); });
+  return text.empty() ? "an unknown date" : text;
 }
 
 std::string refusal_of(X509_STORE_CTX& verifying, const TlsExpectation& expected) {

@@ -30,7 +30,9 @@ TEST_F(Tls, OpensOnlyTheSocketsForItsFirstConnection) {
   const auto open_files = [] {
     return std::distance(std::filesystem::directory_iterator{"/proc/self/fd"}, {});
   };
-  layer_ = layer_with(tls_files_of_n1_);
+  TlsOptions options = tls_files_of_n1_;
+  options.reload_every = kDay;  // a read opens files too
+  layer_ = layer_with(options);
   const auto before = open_files();
   connect();
   EXPECT_EQ(open_files(), before + 2);
@@ -136,6 +138,23 @@ TEST_F(Tls, RefusesAClientWhoseCertificateExpired) {
   log_->wait_for("'n2' expired on ");
 }
 
+TEST_F(Tls, EscapesAndShortensTheNamesInARefusedCertificate) {
+  const auto refusal_of = [this](const std::string& name) {
+    const TlsOptions files = good("n1");
+    const CertifiedKey made = make_server_certificate(ca_, {.name = "n1"}).value();
+    TlsTestFiles::put(files.certificate_file, signed_again(made, ca_, name).certificate);
+    TlsTestFiles::put(files.key_file, made.key);
+    layer_ = layer_with(files);
+    listen();
+    return dial_error(layer_->local_address().value).detail;
+  };
+  EXPECT_THAT(refusal_of("a\nb\x1b[2J"), HasSubstr(R"('a\0Ab\1B[2J' is for a\0Ab\1B[2J and not)"));
+  EXPECT_THAT(refusal_of("\xc2\x9b"), HasSubstr(R"('\C2\9B' is for \C3\82\C2\9B and not)"));
+  const std::string shown = std::string(255, 'x') + "...";
+  EXPECT_THAT(refusal_of(std::string(9000, 'x')),
+              HasSubstr("'" + shown + "' is for " + shown + " and not"));
+}
+
 // ---- Others than Proa ----
 
 /// Connects as a program with OpenSSL does. Returns the protocol that both sides agreed on.
@@ -156,6 +175,17 @@ TEST_F(Tls, RefusesAClientWithoutACertificate) {
   asio::ssl::context context{asio::ssl::context::tls_client};
   EXPECT_EQ(protocol_with(layer_->local_address().value, context), "TLSv1.3");
   log_->wait_for("it showed no certificate");
+}
+
+TEST_F(Tls, ARefusedClientCannotAddALineToTheLog) {
+  layer_ = layer_with(good("n1"));
+  listen();
+  const CertifiedKey made = signed_again(other_ca_, other_ca_, "n2\nforged");
+  asio::ssl::context context{asio::ssl::context::tls_client};
+  context.use_certificate_chain(asio::buffer(made.certificate));
+  context.use_private_key(asio::buffer(made.key), asio::ssl::context::pem);
+  EXPECT_EQ(protocol_with(layer_->local_address().value, context), "TLSv1.3");
+  EXPECT_THAT(log_->wait_for("is not signed by a CA in "), HasSubstr(R"('n2\0Aforged')"));
 }
 
 TEST_F(Tls, AcceptsTls12AndNothingOlder) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <openssl/pem.h>
+#include <openssl/x509v3.h>
 
 #include <cstdio>
 #include <filesystem>
@@ -47,18 +48,35 @@ inline std::string make_key_for(const char* curve) {
   return pem_of({::EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", curve), ::EVP_PKEY_free});
 }
 
-/// The certificate gets `made.key` as its key, and `ca` as its issuer.
-inline CertifiedKey signed_again(const CertifiedKey& made, const CertifiedKey& ca) {
-  const auto certificate_of = [](const CertifiedKey& owner) {
-    return TestCertificate{
-        ::PEM_read_bio_X509(bio_with(owner.certificate).get(), nullptr, nullptr, nullptr),
-        ::X509_free};
-  };
+inline TestCertificate certificate_of(const CertifiedKey& owner) {
+  return {::PEM_read_bio_X509(bio_with(owner.certificate).get(), nullptr, nullptr, nullptr),
+          ::X509_free};
+}
+
+/// Makes `name` the subject and the only host, also if make_server_certificate would refuse it.
+inline void set_name(X509* certificate, const std::string& name) {
+  const auto* const bytes = reinterpret_cast<const unsigned char*>(name.data());
+  const int size = static_cast<int>(name.size());
+  X509_NAME* const subject = ::X509_NAME_new();
+  ::X509_NAME_add_entry_by_NID(subject, NID_commonName, V_ASN1_UTF8STRING, bytes, size, -1, 0);
+  ::X509_set_subject_name(certificate, subject);
+  ::X509_NAME_free(subject);
+  GENERAL_NAMES* const hosts = ::GENERAL_NAMES_new();
+  sk_GENERAL_NAME_push(hosts,
+                       ::a2i_GENERAL_NAME(nullptr, nullptr, nullptr, GEN_DNS, name.c_str(), 0));
+  ::X509_add1_ext_i2d(certificate, NID_subject_alt_name, hosts, 0, X509V3_ADD_REPLACE);
+  ::GENERAL_NAMES_free(hosts);
+}
+
+/// The certificate gets `made.key` as its key, `ca` as its issuer, and `name` unless that is empty.
+inline CertifiedKey signed_again(const CertifiedKey& made, const CertifiedKey& ca,
+                                 const std::string& name = {}) {
   const auto key_of = [](const CertifiedKey& owner) {
     return TestKey{::PEM_read_bio_PrivateKey(bio_with(owner.key).get(), nullptr, nullptr, nullptr),
                    ::EVP_PKEY_free};
   };
   const TestCertificate certificate = certificate_of(made);
+  if (!name.empty()) set_name(certificate.get(), name);
   ::X509_set_pubkey(certificate.get(), key_of(made).get());
   ::X509_set_issuer_name(certificate.get(), ::X509_get_subject_name(certificate_of(ca).get()));
   EXPECT_GT(::X509_sign(certificate.get(), key_of(ca).get(), ::EVP_sha256()), 0);
