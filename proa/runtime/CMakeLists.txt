@@ -1,6 +1,6 @@
 if(PROA_TLS)
   set(tls certificates.cpp tls.cpp tls_credentials.cpp tls_engine.cpp tls_errors.cpp
-          tls_files_watch.cpp tls_handshake.cpp tls_stream.cpp)
+          tls_files_watch.cpp tls_handshake.cpp tls_renewal.cpp tls_stream.cpp)
   set(openssl OpenSSL::SSL)
 else()
   set(tls without_tls.cpp)

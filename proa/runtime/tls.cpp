@@ -181,7 +181,7 @@ void TlsStreamLayer::finish(std::uint64_t number, const std::string& remote,
 Result<std::unique_ptr<StreamLayer>> tls_stream_layer(std::shared_ptr<AsioRuntime> runtime,
                                                       std::shared_ptr<StreamLayer> plain,
                                                       TlsOptions options) {
-  PROA_TRY(auto files, detail::TlsFilesWatch::begin(runtime, options));
+  PROA_TRY(auto files, detail::TlsFilesWatch::begin(runtime, options, *plain));
   auto parts = std::make_shared<TlsParts>(TlsParts{
       .runtime = std::move(runtime), .files = std::move(files), .options = std::move(options)});
   return std::make_unique<TlsStreamLayer>(std::move(plain), std::move(parts));

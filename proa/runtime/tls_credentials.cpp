@@ -3,7 +3,6 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
@@ -11,7 +10,6 @@
 #include <tuple>
 
 #include "proa/runtime/detail/system_error.hpp"
-#include "proa/runtime/detail/tls_engine.hpp"
 
 namespace proa::detail {
 namespace {
@@ -84,14 +82,6 @@ std::shared_ptr<X509> first_to_expire(SSL_CTX* context) {
   return {first, ::X509_free};
 }
 
-void pass_bytes(TlsEngine& sender, TlsEngine& receiver) {
-  while (const std::size_t bytes = std::min(sender.unsent().size(), receiver.space().size())) {
-    std::ranges::copy(sender.unsent().first(bytes), receiver.space().begin());
-    sender.sent(bytes);
-    receiver.received(bytes);
-  }
-}
-
 }  // namespace
 
 Result<TlsFiles> read_tls_files(const TlsOptions& options) {
@@ -105,6 +95,7 @@ Result<TlsFiles> read_tls_files(const TlsOptions& options) {
 Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& options,
                                                              const TlsFiles& files) {
   auto credentials = std::make_shared<TlsCredentials>();
+  credentials->files = files;
   ssl::context& context = credentials->context;
   set_protocol(context.native_handle());
   ErrorCode error;
@@ -114,7 +105,8 @@ Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& o
   ::X509_STORE_set_flags(::SSL_CTX_get_cert_store(context.native_handle()),
                          X509_V_FLAG_PARTIAL_CHAIN);
   (void)context.use_certificate_chain(boost::asio::buffer(files.certificate), error);
-  if (error) return unusable(options.certificate_file, "holds no certificate", error);
+  if (error)
+    return unusable(options.certificate_file, "holds no certificate that can be used", error);
   // OpenSSL would ask for a passphrase on the terminal.
   (void)context.set_password_callback([](std::size_t, auto) { return std::string{}; }, error);
   (void)context.use_private_key(boost::asio::buffer(files.key), ssl::context::pem, error);
@@ -133,24 +125,6 @@ Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& o
   (void)context.set_verify_mode(ssl::verify_peer | ssl::verify_fail_if_no_peer_cert, error);
   if (error) return unusable(options.ca_file, "cannot be used", error);
   return credentials;
-}
-
-std::string refusal_of_own(TlsCredentials& credentials, const TlsOptions& options) {
-  using Stage = TlsEngine::Stage;
-  constexpr int kStepsMax = 16;  // a handshake has up to 6
-  const TlsExpectation expected{.name = options.server_name, .ca_file = options.ca_file};
-  TlsEngine client{*credentials.context.native_handle(), TlsSide::dials, expected};
-  TlsEngine server{*credentials.context.native_handle(), TlsSide::accepts, expected};
-  for (int step = 0; step < kStepsMax; ++step) {
-    TlsEngine& sender = step % 2 == 0 ? client : server;
-    TlsEngine& receiver = step % 2 == 0 ? server : client;
-    sender.continue_handshake();
-    if (sender.stage() == Stage::failed) return sender.failure();
-    if (receiver.stage() == Stage::failed) return receiver.failure();
-    if (client.stage() == Stage::open && server.stage() == Stage::open) return {};
-    pass_bytes(sender, receiver);
-  }
-  return "a handshake with it does not end";
 }
 
 }  // namespace proa::detail

@@ -13,6 +13,12 @@ namespace {
 
 using testing::AllOf;
 using testing::HasSubstr;
+using testing::Not;
+
+void replace_certificate(const TlsOptions& files, const CertifiedKey& next) {
+  TlsTestFiles::put(files.certificate_file, next.certificate);
+  TlsTestFiles::put(files.key_file, next.key);
+}
 
 TEST_F(Tls, NewConnectionsUseTheChangedFilesOnceTheyFitTogether) {
   const TlsOptions files = good("n1");
@@ -73,8 +79,7 @@ TEST_F(Tls, KeepsItsCertificateUntilItsCaFileAcceptsTheChangedOne) {
   layer_ = layer_with(files);
   dialler_ = layer_with(good("n2"));
   const CertifiedKey next = make_server_certificate(other_ca_, {.name = "next"}).value();
-  TlsTestFiles::put(files.certificate_file, next.certificate);
-  TlsTestFiles::put(files.key_file, next.key);
+  replace_certificate(files, next);
   log_->wait_for("n1/tls.crt: the certificate 'next' is not signed by a CA in ");
   connect();
 
@@ -91,8 +96,7 @@ TEST_F(Tls, KeepsItsCertificateIfTheChangedOneFailsAHandshake) {
   const auto replace = [&](CertifiedKey next, int added_cas, const std::string& line) {
     for (int added = 0; added < added_cas; ++added)
       next.certificate += other_ca_.certificate;  // about 380 bytes in a handshake
-    TlsTestFiles::put(files.certificate_file, next.certificate);
-    TlsTestFiles::put(files.key_file, next.key);
+    replace_certificate(files, next);
     log_->wait_for(line);
     EXPECT_EQ(dial_error(layer_->local_address().value).detail, "connected") << line;
   };
@@ -108,10 +112,43 @@ TEST_F(Tls, KeepsItsCertificateIfTheChangedOneFailsAHandshake) {
   replace(with_key_for("P-384"), 240, "new connections use the changed ");
 }
 
-TEST_F(Tls, TakesAnyCertificateInPlaceOfOneThatFailsAHandshake) {
+TEST_F(Tls, TakesAnyCertificateInPlaceOfAnExpiredOne) {
+  const TlsOptions files =
+      files_.write("n1", ca_, {.name = "n1", .valid_from = -2 * kDay, .valid_until = -1 * kDay});
+  layer_ = layer_with(files);
+  replace_certificate(files, make_server_certificate(other_ca_, {.name = "next"}).value());
+  EXPECT_THAT(
+      log_->wait_for("new connections use the changed "),
+      HasSubstr("still fails a handshake with itself: the certificate 'next' is not signed"));
+}
+
+TEST_F(Tls, WarnsIfOnlyTheOldCertificateHasTheHostOfItsAddress) {
+  layer_ = layer_with(good("n1"));
+  const auto lines_after_change_to = [this](const std::string& host) {
+    log_->clear();
+    files_.write("n1", ca_, {.name = "n1", .hosts = {host}});
+    return log_->wait_for("new connections use the changed ");
+  };
+  EXPECT_THAT(lines_after_change_to("127.0.0.1"), Not(HasSubstr("not for")));
+  EXPECT_THAT(lines_after_change_to("10.0.0.2"),
+              HasSubstr("tls.crt is now the certificate 'n1', which is not for 127.0.0.1"));
+  EXPECT_THAT(lines_after_change_to("10.0.0.3"), Not(HasSubstr("not for")));
+}
+
+TEST_F(Tls, WarnsOfAMissingHostAlsoIfTheOldCertificateExpired) {
+  layer_ = layer_with(files_.write(
+      "n1", ca_,
+      {.name = "n1", .hosts = {"127.0.0.1"}, .valid_from = -2 * kDay, .valid_until = -1 * kDay}));
+  files_.write("n1", ca_, {.name = "n2"});
+  EXPECT_THAT(log_->wait_for("new connections use the changed "), HasSubstr("not for 127.0.0.1"));
+}
+
+TEST_F(Tls, ChecksAllButTheNameIfTheOldCertificateLacksIt) {
   TlsOptions files = good("n1");
   files.server_name = "only-the-others";
   layer_ = layer_with(files);
+  replace_certificate(files, make_server_certificate(other_ca_, {.name = "next"}).value());
+  ASSERT_THAT(log_->wait_for("'next' is not signed by a CA in "), Not(HasSubstr("still fails")));
   good("n1");
   EXPECT_THAT(
       log_->wait_for("new connections use the changed "),
@@ -129,8 +166,7 @@ TEST_F(Tls, TakesANewCaInThreeSteps) {
   wait_until_used();
   const CertifiedKey next =
       make_server_certificate(other_ca_, {.name = "n1", .hosts = {"127.0.0.1"}}).value();
-  TlsTestFiles::put(files.certificate_file, next.certificate);
-  TlsTestFiles::put(files.key_file, next.key);
+  replace_certificate(files, next);
   wait_until_used();
   TlsTestFiles::put(files.ca_file, other_ca_.certificate);
   wait_until_used();

@@ -6,6 +6,7 @@
 #include <ctime>
 #include <utility>
 
+#include "proa/base/host_port.hpp"
 #include "proa/runtime/detail/asio_context.hpp"
 #include "proa/runtime/detail/clock.hpp"
 #include "proa/runtime/detail/tls_errors.hpp"
@@ -21,19 +22,16 @@ bool is_after(const ASN1_TIME* date, std::time_t time) {
   return ::ASN1_TIME_cmp_time_t(date, time) > 0;
 }
 
-bool is_valid_at(const X509* certificate, std::time_t time) {
-  return !is_after(::X509_get0_notBefore(certificate), time) &&
-         is_after(::X509_get0_notAfter(certificate), time);
-}
-
 }  // namespace
 
 Result<std::shared_ptr<TlsFilesWatch>> TlsFilesWatch::begin(std::shared_ptr<AsioRuntime> runtime,
-                                                            const TlsOptions& options) {
+                                                            const TlsOptions& options,
+                                                            const StreamLayer& plain) {
   std::shared_ptr<TlsFilesWatch> watch{new TlsFilesWatch{std::move(runtime), options}};
-  PROA_TRY(TlsFiles files, read_tls_files(options));
-  PROA_TRY(watch->use(std::move(files)));
-  Fn<void()> start = [&watch] {
+  PROA_TRY(const TlsFiles files, read_tls_files(options));
+  PROA_TRY(watch->credentials_, make_tls_credentials(options, files));
+  Fn<void()> start = [&watch, &plain] {
+    if (const auto own = parse_host_port(plain.local_address().value)) watch->own_host_ = own->host;
     watch->lane_ = watch->runtime_->make_lane(Lane::reader);
     watch->warn_before_end();
     watch->wait();
@@ -56,51 +54,34 @@ void TlsFilesWatch::wait() {
 }
 
 void TlsFilesWatch::read() {
-  lane_->post([weak = weak_from_this(), options = options_, &loop = runtime_->loop()] {
-    loop.post([weak, files = read_tls_files(options)]() mutable {
-      if (const auto self = weak.lock()) self->take(std::move(files));
+  lane_->post([weak = weak_from_this(), options = options_, in_use = credentials_, host = own_host_,
+               &loop = runtime_->loop()] {
+    loop.post([weak, renewal = read_tls_renewal(options, *in_use, host)]() mutable {
+      if (const auto self = weak.lock()) self->take(std::move(renewal));
     });
   });
 }
 
 /// Files are replaced one after another. Until they fit together the old credentials stay in use.
-void TlsFilesWatch::take(Result<TlsFiles> files) {
+void TlsFilesWatch::take(Result<TlsRenewal> renewal) {
   wait();
   warn_before_end();
-  if (files && *files == files_) return problem_.clear();
-  const Result<void> used = files ? use(std::move(*files)) : fail(files.error());
-  std::string problem = used ? std::string{} : used.error().detail;
-  if (used) {
-    runtime_->context().logger->log(
-        LogLevel::info, "new connections use the changed " + options_.certificate_file +
-                            ", which is valid until " +
-                            text_of(::X509_get0_notAfter(credentials_->first_to_expire.get())));
-  } else if (problem != problem_) {
-    runtime_->context().logger->log(LogLevel::warn,
-                                    "the changed certificates cannot be used: " + problem +
-                                        "; the old ones stay in use until all files fit together");
+  Logger& logger = *runtime_->context().logger;
+  if (!renewal) {
+    if (problem_ == renewal.error().detail) return;
+    problem_ = renewal.error().detail;
+    return logger.log(LogLevel::warn,
+                      "the changed certificates cannot be used: " + problem_ +
+                          "; the old ones stay in use until all files fit together");
   }
-  problem_ = std::move(problem);
-}
-
-Result<void> TlsFilesWatch::use(TlsFiles files) {
-  PROA_TRY(auto next, make_tls_credentials(options_, files));
-  const std::time_t now = wall_time().unix_seconds;
-  if (credentials_ && is_valid_at(credentials_->own, now) && !is_valid_at(next->own, now)) {
-    return refused(Errc::invalid_config, options_.certificate_file + " is valid only from " +
-                                             text_of(::X509_get0_notBefore(next->own)) + " to " +
-                                             text_of(::X509_get0_notAfter(next->own)));
-  }
-  // Open connections would go on, so only the next restart or election would show the fault.
-  if (const std::string why = credentials_ ? refusal_of_own(*next, options_) : ""; !why.empty()) {
-    if (refusal_of_own(*credentials_, options_).empty())
-      return refused(Errc::invalid_config, options_.certificate_file + ": " + why);
-    runtime_->context().logger->log(
-        LogLevel::warn, options_.certificate_file + " still fails a handshake with itself: " + why);
-  }
-  credentials_ = std::move(next);
-  files_ = std::move(files);
-  return {};
+  problem_.clear();
+  if (renewal->credentials == nullptr) return;
+  credentials_ = std::move(renewal->credentials);
+  if (!renewal->warning.empty()) logger.log(LogLevel::warn, renewal->warning);
+  logger.log(LogLevel::info,
+             "new connections use the changed " + options_.certificate_file +
+                 ", which is valid until " +
+                 text_of(::X509_get0_notAfter(credentials_->first_to_expire.get())));
 }
 
 void TlsFilesWatch::warn_before_end() {

@@ -23,17 +23,14 @@ Result<TlsFiles> read_tls_files(const TlsOptions& options);
 
 /// What a server shows to others and whom it accepts.
 struct TlsCredentials {
+  TlsFiles files = {};  ///< from which they were made
   boost::asio::ssl::context context{boost::asio::ssl::context::tls};
-  const X509* own = nullptr;                   ///< our own certificate; `context` keeps it
+  X509* own = nullptr;                         ///< our own certificate; `context` keeps it
   std::shared_ptr<X509> first_to_expire = {};  ///< of `own` and the CAs above it
 };
 
 /// Errors: invalid_config, with the file.
 Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& options,
                                                              const TlsFiles& files);
-
-/// Why two servers that both have these credentials could not connect. Empty: they could.
-/// It runs their handshake in memory.
-std::string refusal_of_own(TlsCredentials& credentials, const TlsOptions& options);
 
 }  // namespace proa::detail

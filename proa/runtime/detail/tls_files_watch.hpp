@@ -4,7 +4,7 @@
 #include <string>
 
 #include "proa/port/runtime.hpp"
-#include "proa/runtime/detail/tls_credentials.hpp"
+#include "proa/runtime/detail/tls_renewal.hpp"
 
 namespace proa::detail {
 
@@ -12,9 +12,10 @@ namespace proa::detail {
 /// and fit together. Threads: the loop, except begin() and the destructor.
 class TlsFilesWatch : public std::enable_shared_from_this<TlsFilesWatch> {
  public:
-  /// Blocking. Errors: those of tls_stream_layer.
+  /// `plain` has the address of this server. Blocking. Errors: those of tls_stream_layer.
   static Result<std::shared_ptr<TlsFilesWatch>> begin(std::shared_ptr<AsioRuntime> runtime,
-                                                      const TlsOptions& options);
+                                                      const TlsOptions& options,
+                                                      const StreamLayer& plain);
 
   TlsCredentials& credentials() { return *credentials_; }
   void stop();
@@ -25,13 +26,12 @@ class TlsFilesWatch : public std::enable_shared_from_this<TlsFilesWatch> {
 
   void wait();
   void read();
-  void take(Result<TlsFiles> files);
-  Result<void> use(TlsFiles files);
+  void take(Result<TlsRenewal> renewal);
   void warn_before_end();
 
   std::shared_ptr<AsioRuntime> runtime_;
   TlsOptions options_;
-  TlsFiles files_ = {};
+  std::string own_host_ = {};
   std::shared_ptr<TlsCredentials> credentials_ = {};
   std::string problem_ = {};  ///< logged last
   Instant next_warning_ = {};
