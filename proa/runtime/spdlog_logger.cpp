@@ -9,6 +9,7 @@
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <mutex>
 #include <system_error>
@@ -36,6 +37,33 @@ spdlog::level::level_enum level_of(LogLevel level) {
       return spdlog::level::err;
   }
   return spdlog::level::err;
+}
+
+/// The size of the control character with which `text` begins in UTF-8. 0: it begins with a tab, a
+/// line break or a printable character.
+std::size_t control_bytes(std::string_view text) {
+  const auto byte = [text](std::size_t at) { return static_cast<unsigned char>(text[at]); };
+  if (text.front() == '\t' || text.front() == '\n') return 0;
+  if (byte(0) < 0x20 || byte(0) == 0x7f) return 1;
+  return text.size() > 1 && byte(0) == 0xc2 && byte(1) >= 0x80 && byte(1) < 0xa0 ? 2 : 0;
+}
+
+/// Messages quote what other programs sent. That must neither look like a message of its own nor
+/// control a terminal.
+std::string escaped(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";  // as OpenSSL escapes names
+  std::string shown;
+  while (!text.empty()) {
+    const std::size_t bytes = control_bytes(text);
+    for (const char part : text.substr(0, bytes)) {
+      const auto byte = static_cast<unsigned char>(part);
+      shown += {'\\', kDigits[byte / 16], kDigits[byte % 16]};
+    }
+    if (bytes == 0) shown += text.front();
+    if (text.starts_with('\n') && !text.starts_with("\n  ")) shown += "  ";
+    text.remove_prefix(std::max<std::size_t>(bytes, 1));
+  }
+  return shown;
 }
 
 /// Standard error. Before it writes a line it waits until the line can be written without blocking,
@@ -110,14 +138,13 @@ class SpdlogLogger final : public ReopenableLogger {
 
   bool enabled(LogLevel level) const override { return level >= level_; }
   void log(LogLevel level, std::string_view text) override {
-    logger_->log(level_of(level), spdlog::string_view_t{text.data(), text.size()});
+    if (enabled(level)) logger_->log(level_of(level), spdlog::string_view_t{escaped(text)});
   }
   /// Lines that still wait for the writing thread may be lost.
   void log_now(LogLevel level, std::string_view text) override {
     if (error_ != nullptr) error_->end();
     for (const spdlog::sink_ptr& sink : logger_->sinks()) {
-      sink->log(
-          {logger_->name(), level_of(level), spdlog::string_view_t{text.data(), text.size()}});
+      sink->log({logger_->name(), level_of(level), spdlog::string_view_t{escaped(text)}});
       sink->flush();
     }
   }

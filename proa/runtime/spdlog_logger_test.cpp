@@ -36,6 +36,17 @@ TEST(LogFile, HoldsEveryLineFromItsLevelOnWithTimeAndLevel) {
               MatchesRegex("[0-9]+-[0-9]+-[0-9]+T[0-9:]+[.][0-9]+Z warn.* a \\{\\} line\n"));
 }
 
+TEST(LogFile, IndentsFurtherLinesOfAMessageAndEscapesControlCharacters) {
+  const detail::TemporaryDirectory directory;
+  auto logger = make_logger({.file = directory / "log"}).value();
+  logger->log_now(LogLevel::error, "a\n2027 forged\n  indented\r");
+  logger->log(LogLevel::warn, "\x1b[2J \x7f \xc2\x9b \t 5 µs ß \xc2");
+  logger.reset();
+  const std::string content = content_of(directory / "log");
+  EXPECT_THAT(content, HasSubstr(" a\n  2027 forged\n  indented\\0D\n"));
+  EXPECT_THAT(content, HasSubstr(" \\1B[2J \\7F \\C2\\9B \t 5 µs ß \xc2\n"));
+}
+
 TEST(LogFile, IsOpenedAgainAfterItWasRenamed) {
   const detail::TemporaryDirectory directory;
   auto logger = make_reopenable_logger({.file = directory / "log"}).value();
