@@ -46,6 +46,7 @@ void Driver::leave_when_applied() {
 }
 
 /// The end of this turn gives followers their last answers, and the next turn sends these.
+/// The stop does not wait for answers that are too large for that.
 void Driver::leave_if_due() {
   if (!running()) return;
   if (hand_over_ && !core_.leads()) leave_when_applied();

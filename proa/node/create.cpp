@@ -123,7 +123,7 @@ void Raft::Inner::serve(const std::shared_ptr<CallPort>& calls) {
     const auto running = weak.lock();
     return running != nullptr ? running->cluster() : ClusterId{};
   });
-  if (config.forward_to_leader) serve_followers(*calls, driver, config.responses);
+  if (config.forward_to_leader) serve_followers(runtime, *calls, driver, config.responses);
   if (config.published.empty()) return;
   serve_published(*calls, config.published);
   leader_text = std::make_shared<LeaderText>(LeaderText::Parts{.runtime = runtime,

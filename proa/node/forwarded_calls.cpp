@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "proa/driver/errors.hpp"
+#include "proa/node/detail/response_sender.hpp"
 #include "proa/transport/call_codec.hpp"
 #include "proa/transport/call_options.hpp"
 
@@ -96,16 +97,7 @@ namespace {
 
 using Answer = CallPort::Respond;
 
-Result<SharedBytes> encode_response(ResponseCodec& responses, const Result<Applied>& applied) {
-  if (!applied) return fail(applied.error());
-  SharedBytes bytes = responses.encode(*applied);
-  if (bytes.size() <= kCallBytesMax) return bytes;
-  return fail(Errc::command_too_large, "the command was executed, but its response of " +
-                                           std::to_string(bytes.size()) +
-                                           " bytes is too large to send to a follower");
-}
-
-void on_apply(driver::Driver& driver, const std::shared_ptr<ResponseCodec>& responses,
+void on_apply(driver::Driver& driver, const std::shared_ptr<ResponseSender>& responses,
               const SharedBytes& body, Answer respond) {
   CallReader reader{body};
   driver::ForwardedCommand command{.term = {reader.u64()}};
@@ -119,14 +111,14 @@ void on_apply(driver::Driver& driver, const std::shared_ptr<ResponseCodec>& resp
   if (auto whole = reader.finish("a forwarded command"); !whole) {
     return respond(refused(Errc::protocol_error, whole.error().detail));
   }
-  if (auto known = responses->check(command.data); !known) {
+  if (auto known = responses->codec().check(command.data); !known) {
     return respond(refused(Errc::unsupported_by_leader, known.error().detail));
   }
-  driver.apply_for(
-      from, std::move(command),
-      [responses, respond = std::move(respond)](const Result<Applied>& applied) mutable {
-        respond(encode_response(*responses, applied));
-      });
+  driver.apply_for(from, std::move(command),
+                   [responses, follower = from.session,
+                    respond = std::move(respond)](Result<Applied> applied) mutable {
+                     responses->send(follower, std::move(applied), std::move(respond));
+                   });
 }
 
 void on_propose(driver::Driver& driver, const SharedBytes& body, Answer respond) {
@@ -188,7 +180,8 @@ void on_change(driver::Driver& driver, const SharedBytes& body, Answer respond) 
 
 }  // namespace
 
-void serve_followers(CallPort& port, std::weak_ptr<driver::Driver> driver,
+void serve_followers(const std::shared_ptr<Runtime>& runtime, CallPort& port,
+                     std::weak_ptr<driver::Driver> driver,
                      std::shared_ptr<ResponseCodec> responses) {
   const auto on = [&port, &driver](std::uint8_t kind, auto handle) {
     port.on(kind, [weak = driver, handle](const SharedBytes& body, Answer respond) {
@@ -203,9 +196,9 @@ void serve_followers(CallPort& port, std::weak_ptr<driver::Driver> driver,
   on(kCallReadIndex, on_read_index);
   on(kCallChange, on_change);
   if (responses == nullptr) return;
-  on(kCallApply, [responses = std::move(responses)](driver::Driver& at, const SharedBytes& body,
-                                                    Answer respond) {
-    on_apply(at, responses, body, std::move(respond));
+  const auto sender = std::make_shared<ResponseSender>(runtime, std::move(responses), driver);
+  on(kCallApply, [sender](driver::Driver& at, const SharedBytes& body, Answer respond) {
+    on_apply(at, sender, body, std::move(respond));
   });
 }
 

@@ -62,7 +62,8 @@ class LeaderCalls final : public driver::LeaderLink {
 };
 
 /// Answers the calls of followers. Without `responses` it knows no `apply`. Threads: the loop.
-void serve_followers(CallPort& port, std::weak_ptr<driver::Driver> driver,
+void serve_followers(const std::shared_ptr<Runtime>& runtime, CallPort& port,
+                     std::weak_ptr<driver::Driver> driver,
                      std::shared_ptr<ResponseCodec> responses);
 
 }  // namespace proa
