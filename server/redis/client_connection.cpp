@@ -55,21 +55,31 @@ void ClientConnection::on_readable() {
     discard_input();
     return flush_later();
   }
+  if (!may_receive()) return;
+  receive();
+  handle_requests();
+}
+
+void ClientConnection::receive() {
+  if (input_ended_) return;
   session_.active_at = session_.server->runtime->now();
-  const auto arrived = stream_->read_some(received_.space());
+  std::span<std::byte> space = received_.space();
+  if (!receives_much_) space = space.first(std::min(space.size(), kReceiveChunkBytes));
+  const auto arrived = stream_->read_some(space);
   if (arrived) {
     received_.received(*arrived);
   } else {
     log_end(arrived.error());
     input_ended_ = true;
   }
-  handle_requests();
+  receives_much_ = unread_bytes() >= kReceiveChunkBytes;
 }
 
 void ClientConnection::handle_requests() {
   wait_ = Wait::nothing;
   count_memory();
-  // Requests without a reply, such as empty lines, reach no other limit.
+  step_bytes_ = unread_bytes();  // a pipeline waits as a whole, so that it stays one batch
+  // flush() must find that the client does not read before short replies fill the outbox.
   for (std::size_t handled = 1; handle_next_request(); ++handled) {
     if (handled < session_.server->options.commands_in_flight_max) continue;
     wait_for(Wait::room);
@@ -98,10 +108,12 @@ bool ClientConnection::wait_for_share() {
       const auto self = weak.lock();
       if (self == nullptr || !self->stream_.is_open()) return;
       self->awaits_share_ = false;
+      self->share_bytes_ = OpenWrites::kBytesPerShare;
       self->handle_requests();
+      self->share_bytes_ = 0;
     });
   }
-  return wait_for(Wait::other_writes);
+  return wait_for(Wait::other_clients);
 }
 
 bool ClientConnection::wait_for(Wait what) {
@@ -113,7 +125,7 @@ bool ClientConnection::wait_is_over() const {
   if (!has_room()) return false;
   switch (wait_) {
     case Wait::nothing:
-    case Wait::other_writes:
+    case Wait::other_clients:
       return false;
     case Wait::room:
       return true;
@@ -165,15 +177,16 @@ void ClientConnection::refuse_http() {
 bool ClientConnection::handle(const resp::Request& request) {
   if (runs_alone_ && unanswered() > 0) return wait_for(Wait::replies);
   runs_alone_ = false;
+  const Arguments arguments = request.arguments;
+  const ChosenCommand chosen = arguments.empty() ? ChosenCommand{} : choose_command(arguments);
+  if (!may_handle(chosen.command)) return wait_for(Wait::other_clients);
   if (!request.refusal.empty()) {
     const bool is_watch = request.skips_watch && !session_.transaction;
     is_watch ? refuse_watch(request.refusal) : refuse_command(request.refusal);
     session_.advance_reply_mode();
     return true;
   }
-  const Arguments arguments = request.arguments;
   if (arguments.empty()) return true;
-  const ChosenCommand chosen = choose_command(arguments);
   if (chosen.command == nullptr && is_http(arguments.front())) {
     refuse_http();
     return true;
@@ -404,10 +417,13 @@ void ClientConnection::flush_later() {
 void ClientConnection::flush() {
   if (!stream_.is_open()) return;
   outbox_.exempt_short_replies(may_store_short_replies());
+  const std::size_t unsent_max = session_.server->options.unsent_bytes_max;
   do {
     if (client_is_gone_) replies_.drop_known();
-    replies_.move_to(outbox_, session_.server->options.unsent_bytes_max);
-    if (stream_.awaits_room() || !may_send()) break;
+    replies_.move_to(outbox_, std::min(unsent_max, kLongReplyBytes));
+    if (!may_send()) break;
+    replies_.move_to(outbox_, unsent_max);
+    if (stream_.awaits_room()) break;
     write_replies();
     if (!outbox_.empty()) stream_.await_room<&ClientConnection::flush>(weak_from_this());
   } while (outbox_.empty() && replies_.is_next_known());
@@ -421,20 +437,6 @@ void ClientConnection::flush() {
     return;
   }
   wait_is_over() ? handle_requests() : submit_batches();
-}
-
-/// False: flush() runs again in a later turn.
-bool ClientConnection::may_send() {
-  LargeReplies& large = *session_.server->large_replies;
-  if (large.may_send(outbox_.bytes())) return true;
-  if (std::exchange(awaits_turn_, true)) return false;
-  large.wait([weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (self == nullptr) return;
-    self->awaits_turn_ = false;
-    self->flush();
-  });
-  return false;
 }
 
 void ClientConnection::write_replies() {

@@ -20,7 +20,7 @@ namespace proa::server {
 /// ordered by the log, and a pipeline that mixes both goes to the replica as one batch. Other reads
 /// need no entry of the log; they wait until those in the log are answered, and a write waits until
 /// they are. Reads that arrive while the replica has a batch of reads form the next batch. The
-/// limits of RedisServerOptions and OpenWrites stop it from handling more requests.
+/// limits of RedisServerOptions, OpenWrites and LongWork stop it from handling more requests.
 /// After malformed bytes the connection is closed, once the requests before them are answered. So
 /// it is when the client has closed it, or only its sending half: what has arrived is carried out.
 /// Threads: the loop.
@@ -47,7 +47,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::size_t unanswered() const;
   /// A request is unanswered, and not because the client has to read first.
   bool awaits_answer() const {
-    return awaits_share_ || unanswered() > (reads_await_room_ ? reads_.size() : 0);
+    return awaits_share_ || waits_to_receive_ || waits_to_handle_ || waits_to_send_ ||
+           unanswered() > (reads_await_room_ ? reads_.size() : 0);
   }
   bool is_finishing() const { return is_finishing_; }
   /// A request waits for the end of CLIENT PAUSE.
@@ -62,11 +63,12 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
     server  ///< by this server, but later
   };
   /// What the next request waits for.
-  enum class Wait : std::uint8_t { nothing, room, reads, replies, pause, other_writes };
+  enum class Wait : std::uint8_t { nothing, room, reads, replies, pause, other_clients };
 
   // Each `bool` function below returns false if the request has to wait; it is then handled again.
   void await_bytes();
   void on_readable();
+  void receive();
   void handle_requests();
   bool handle_next_request();
   bool handle(const resp::Request& request);
@@ -99,8 +101,11 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::string run_queued(const QueuedCommand& queued);
   void watch(Arguments arguments);
   void refuse_watch(std::string_view error);
+  bool has_further_input();
   struct Watching;
-  void on_watched(Watching& watching, std::size_t position, Result<kv::Reply> reply);
+  void read_next_watched(const std::shared_ptr<Watching>& watching);
+  void on_watched(const std::shared_ptr<Watching>& watching, std::size_t position,
+                  Result<kv::Reply> reply);
 
   void reply_error(std::string_view text);
   void reply_encoded(std::string text);
@@ -109,9 +114,15 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void on_reply(std::uint64_t number, Route route, Result<kv::Reply> reply);
   void flush_later();
   void flush();
-  bool may_send();
   void write_replies();
   void count_memory();
+
+  // In client_long_work.cpp.
+  static constexpr std::size_t kLongReplyBytes = std::size_t{32} << 10;
+  bool may_begin(bool ClientConnection::* waits, void (ClientConnection::*resume)());
+  bool may_receive();
+  bool may_handle(const CommandSpec* command);
+  bool may_send();
 
   // In client_pipeline.cpp.
   bool replies_await_room() const;
@@ -151,7 +162,6 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool input_ended_ = false;             ///< no more bytes arrive
   bool client_is_gone_ = false;          ///< replies cannot be sent and are dropped
   bool flush_is_scheduled_ = false;
-  bool awaits_turn_ = false;         ///< in LargeReplies
   bool silence_is_watched_ = false;  ///< or was logged; see watch_silence()
 
   bool awaits_delivery_ = false;     ///< see end_once_delivered()
@@ -160,6 +170,14 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
 
   OpenWrites::Amount open_writes_ = {};  ///< part of ServerContext::open_writes
   bool awaits_share_ = false;            ///< in OpenWrites
+  std::size_t share_bytes_ = 0;          ///< left of its share, while OpenWrites resumes it
+
+  // In LongWork.
+  bool waits_to_receive_ = false;
+  bool waits_to_handle_ = false;
+  bool waits_to_send_ = false;
+  bool receives_much_ = false;  ///< the next receive is long work
+  std::size_t step_bytes_ = 0;  ///< of requests for which LongWork was not asked yet
 };
 
 }  // namespace proa::server

@@ -50,23 +50,6 @@ TEST_F(ClientConnectionTest, PipelinedWritesGoToTheReplicaTogether) {
   EXPECT_EQ(take_received(client), ":1\r\n:2\r\n:3\r\n");
 }
 
-TEST_F(ClientConnectionTest, LargeRepliesBeyondTheLimitOfATurnArriveToo) {
-  start();
-  const std::string value(1'000'000, 'x');
-  replica->apply(kv::encode_command(kv::SetCommand{.key = view_of("k"), .value = view_of(value)}));
-  for (int client = 0; client < 12; ++client)
-    send(connect(), "GET k\r\n");
-  Client& last = connect();
-  send(last, "GET missing\r\n");
-  const Client& late = *clients[11];
-  replica->answer_all();
-  for (int attempt = 0; attempt < 1000 && late.received.size() < value.size(); ++attempt)
-    settle();
-  EXPECT_EQ(last.received, "$-1\r\n");
-  for (std::size_t client = 0; client < 12; ++client)
-    EXPECT_TRUE(clients[client]->received == "$1000000\r\n" + value + "\r\n") << client;
-}
-
 TEST_F(ClientConnectionTest, RepliesLeaveInTheOrderOfTheRequests) {
   start();
   Client& client = connect();

@@ -13,6 +13,7 @@ namespace proa::server {
 /// The keys of WATCH, until the replica has told when each was changed.
 struct ClientConnection::Watching {
   std::vector<WatchedByClient> keys = {};
+  std::size_t asked = 0;  ///< the keys from here on still point into the request
   std::size_t unanswered = 0;
   std::vector<Result<kv::Reply>> failures = {};
   ReplyDone done = {};
@@ -22,6 +23,8 @@ namespace {
 
 /// Raft takes no larger entry. A compressed dump may be 88 times as short as its value.
 constexpr std::size_t kRestoredBytesMax = std::size_t{64} << 20;
+/// WATCH needs a read for each key. A million of them at once would keep the loop for a second.
+constexpr std::size_t kWatchedKeysPerBatch = 8192;
 
 std::size_t restored_bytes_of(const DataRequest& request) {
   const auto* const restore = std::get_if<kv::RestoreCommand>(std::get_if<kv::Command>(&request));
@@ -217,39 +220,62 @@ void ClientConnection::watch(Arguments arguments) {
       session_.watched_bytes + request_->bytes > session_.server->options.request.request_bytes;
   if (full) return refuse_watch("ERR too many watched keys");
   session_.watched_bytes += request_->bytes;
-  const auto watching = std::make_shared<Watching>(
-      Watching{.unanswered = keys.size(), .done = await_reply(Route::server, expected_reply())});
+  const auto watching =
+      std::make_shared<Watching>(Watching{.done = await_reply(Route::server, expected_reply())});
+  watching->keys.reserve(keys.size());
   for (const SharedBytes& key : keys)
-    watching->keys.push_back({.key = SharedBytes::copy_of(key)});
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    reads_.push_back({.query = {.kind = kv::QueryKind::modified, .keys = {watching->keys[i].key}},
+    watching->keys.push_back({.key = key});
+  read_next_watched(watching);
+}
+
+void ClientConnection::read_next_watched(const std::shared_ptr<Watching>& watching) {
+  const std::size_t first = watching->asked;
+  watching->unanswered = std::min(watching->keys.size() - first, kWatchedKeysPerBatch);
+  watching->asked += watching->unanswered;
+  for (std::size_t i = first; i < watching->asked; ++i) {
+    SharedBytes& key = watching->keys[i].key;
+    key = SharedBytes::copy_of(key);
+    reads_.push_back({.query = {.kind = kv::QueryKind::modified, .keys = {key}},
                       .done = [weak = weak_from_this(), watching, i](Result<kv::Reply> reply) {
                         const auto self = weak.lock();
-                        if (self != nullptr) self->on_watched(*watching, i, std::move(reply));
+                        if (self != nullptr) self->on_watched(watching, i, std::move(reply));
                       }});
   }
 }
 
+/// Also looks into the socket: the connection may have waited for LongWork instead of receiving.
+bool ClientConnection::has_further_input() {
+  if (unread_bytes() == 0 && stream_.is_open() && !is_finishing_) {
+    receive();
+    if (wait_ == Wait::nothing) wait_for(Wait::room);  // so that flush() handles these bytes
+  }
+  return unread_bytes() > 0;
+}
+
 /// A client that has sent nothing more sees the error before it decides.
 void ClientConnection::refuse_watch(std::string_view error) {
-  if (unread_bytes() > 0) session_.watch_has_failed = true;
+  if (has_further_input()) session_.watch_has_failed = true;
   reply_error(error);
 }
 
-void ClientConnection::on_watched(Watching& watching, std::size_t position,
+void ClientConnection::on_watched(const std::shared_ptr<Watching>& watching, std::size_t position,
                                   Result<kv::Reply> reply) {
   if (const auto* const version = reply ? std::get_if<std::int64_t>(&*reply) : nullptr) {
-    watching.keys[position].version = *version;
+    watching->keys[position].version = *version;
   } else {
-    watching.failures.push_back(std::move(reply));
+    watching->failures.push_back(std::move(reply));
   }
-  if (--watching.unanswered > 0) return;
-  if (!watching.failures.empty()) {
-    if (request_ || unread_bytes() > 0) session_.watch_has_failed = true;  // see refuse_watch
-    return watching.done(std::move(watching.failures.front()));
+  if (--watching->unanswered > 0) return;
+  if (!watching->failures.empty()) {
+    if (request_ || has_further_input()) session_.watch_has_failed = true;  // see refuse_watch
+    return watching->done(std::move(watching->failures.front()));
   }
-  std::ranges::move(watching.keys, std::back_inserter(session_.watched));
-  watching.done(kv::Reply{kv::Ok{}});
+  if (watching->asked < watching->keys.size()) {
+    read_next_watched(watching);
+    return flush_later();
+  }
+  std::ranges::move(watching->keys, std::back_inserter(session_.watched));
+  watching->done(kv::Reply{kv::Ok{}});
 }
 
 }  // namespace proa::server

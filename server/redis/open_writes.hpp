@@ -30,7 +30,9 @@ class OpenWrites : public std::enable_shared_from_this<OpenWrites> {
   static constexpr std::size_t kWritesPerShare = 128;
   static constexpr std::size_t kBytesPerShare = std::size_t{64} << 10;
 
-  explicit OpenWrites(std::shared_ptr<Runtime> runtime) : runtime_(std::move(runtime)) {}
+  /// It resumes connections for at most `per_turn` in a turn of the loop, and one at least.
+  OpenWrites(std::shared_ptr<Runtime> runtime, Duration per_turn)
+      : runtime_(std::move(runtime)), per_turn_(per_turn) {}
 
   bool may_add() const {
     return has_room() && (waiting_.empty() || lacks_leader_ || open_.is_below(share_end_));
@@ -44,9 +46,11 @@ class OpenWrites : public std::enable_shared_from_this<OpenWrites> {
 
  private:
   bool has_room() const { return lacks_leader_ || open_.is_below({kWritesMax, kBytesMax}); }
+  void resume_later();
   void resume_waiting();
 
   std::shared_ptr<Runtime> runtime_;
+  Duration per_turn_;
   std::deque<Fn<void()>> waiting_ = {};
   Amount open_ = {};
   Amount share_end_ = {};  ///< of the connection that is being resumed

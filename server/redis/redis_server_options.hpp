@@ -11,7 +11,7 @@
 
 namespace proa::server {
 
-/// Each limit but clients_max and memory_max is for one connection.
+/// Each limit but clients_max, memory_max and long_work_max is for one connection.
 struct RedisServerOptions {
   std::size_t clients_max = 10000;
   std::size_t commands_in_flight_max = 4096;  ///< accepted and not yet answered
@@ -24,6 +24,7 @@ struct RedisServerOptions {
   /// Of data and clients. Beyond it, commands that need memory are refused; 0: no limit.
   std::uint64_t memory_max = 0;
   Duration idle_max = {};  ///< a client is disconnected after it; 0: never
+  Duration long_work_max = std::chrono::milliseconds{5};  ///< see LongWork and OpenWrites
 };
 
 }  // namespace proa::server

@@ -9,7 +9,7 @@
 
 #include "proa/base/logger.hpp"
 #include "proa/port/runtime.hpp"
-#include "server/redis/large_replies.hpp"
+#include "server/redis/long_work.hpp"
 #include "server/redis/open_writes.hpp"
 #include "server/redis/redis_server_options.hpp"
 #include "server/redis/reply_writer.hpp"
@@ -52,8 +52,9 @@ struct ServerContext {
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> clients = {};  ///< by Session::id
   ClientPause pause = {};
   SavedSnapshots saves = {};
-  std::shared_ptr<LargeReplies> large_replies = std::make_shared<LargeReplies>(runtime);
-  std::shared_ptr<OpenWrites> open_writes = std::make_shared<OpenWrites>(runtime);
+  std::shared_ptr<LongWork> long_work = std::make_shared<LongWork>(runtime, options.long_work_max);
+  std::shared_ptr<OpenWrites> open_writes =
+      std::make_shared<OpenWrites>(runtime, options.long_work_max);
 
   std::uint64_t client_bytes = 0;  ///< sum of ClientConnection::memory()
 

@@ -141,6 +141,29 @@ TEST_F(TransactionTest, IsExecutedIfNoWatchedKeyHasChanged) {
   EXPECT_EQ(ask(client, "EXEC\r\n"), "*1\r\n:2\r\n");
 }
 
+TEST_F(TransactionTest, WatchesManyKeysInBatches) {
+  start();
+  Client& client = connect();
+  ask(client, "MSET k 1 last 1\r\n");
+  std::string watch = "WATCH";
+  for (int i = 0; i < 8192; ++i)
+    watch += " k";
+  watch += " last\r\n";
+  EXPECT_EQ(ask(client, watch), "");
+  answer();
+  EXPECT_THAT(replica->read_batches, ::testing::ElementsAre(8192, 1));
+  EXPECT_EQ(ask(client, "MULTI\r\nEXEC\r\n"), "+OK\r\n+OK\r\n*0\r\n");
+
+  ask(client, watch);
+  answer();
+  EXPECT_EQ(ask(client, "DEL last\r\nMULTI\r\nEXEC\r\n"), "+OK\r\n:1\r\n+OK\r\n*-1\r\n");
+
+  ask(client, watch + "MULTI\r\nEXEC\r\n");
+  std::exchange(replica->reads, {}).at(0).done(refused(Errc::not_leader, "no leader"));
+  settle();
+  EXPECT_EQ(take_received(client), "-CLUSTERDOWN not executed: no leader\r\n+OK\r\n*-1\r\n");
+}
+
 // The client's own write counts, too, and the nil has the form of the protocol.
 TEST_F(TransactionTest, ForgetsWatchedKeysAtItsEnd) {
   start();

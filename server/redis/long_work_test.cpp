@@ -1,0 +1,259 @@
+#include "server/redis/long_work.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <string>
+
+#include "proa/transport/detail/hand_driven.hpp"
+#include "server/redis/open_writes.hpp"
+#include "server/redis/redis_fixture_test.hpp"
+
+namespace proa::server {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Its time passes within a turn.
+struct WorkingRuntime : hand::HandRuntime {
+  Instant now() const override { return HandRuntime::now() + worked; }
+  Duration worked = {};
+};
+
+struct LongWorkTest : ::testing::Test {
+  /// A connection with `steps` that each take half a turn.
+  void work(char name, int steps) {
+    for (; steps > 0 && all->may_begin(); --steps) {
+      done += name;
+      runtime->worked += 1ms;
+    }
+    if (steps > 0) all->wait([this, name, steps] { work(name, steps); });
+  }
+
+  std::shared_ptr<WorkingRuntime> runtime = std::make_shared<WorkingRuntime>();
+  std::shared_ptr<LongWork> all = std::make_shared<LongWork>(runtime, 2ms);
+  std::string done;
+};
+
+TEST_F(LongWorkTest, GoesOnInLaterTurnsWithAShareForEachConnection) {
+  work('a', 5);
+  work('b', 3);
+  work('c', 1);
+  EXPECT_EQ(done, "aa");
+  runtime->settle();
+  EXPECT_EQ(done, "aaabcabab");
+}
+
+TEST_F(LongWorkTest, DoesNotCountTheTimeOfEarlierTurns) {
+  work('a', 1);
+  runtime->settle();
+  runtime->worked += 1s;
+  work('b', 2);
+  EXPECT_EQ(done, "abb");
+}
+
+std::string repeated(std::string_view text, std::size_t count) {
+  std::string all;
+  for (; count > 0; --count)
+    all += text;
+  return all;
+}
+
+std::string bulk(const std::string& text) {
+  return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
+}
+
+/// The server has no time for long work. So it does one step in a turn, and two in the first.
+struct ManyBusyClients : ::testing::Test {
+  static constexpr std::size_t kClients = 20;
+
+  void SetUp() override {
+    ASSERT_TRUE(server.start());
+    while (streams.size() < kClients)
+      streams.push_back(network.open({"server:7400"}));
+    runtime.settle();
+  }
+
+  void send(std::size_t client, const std::string& text) {
+    network.wires[client]->request.bytes += text;
+    network.wires[client]->wake(runtime);
+  }
+  void all_send(const std::string& text) {
+    for (std::size_t client = 0; client < kClients; ++client)
+      send(client, text);
+  }
+  std::string& received(std::size_t client) { return network.wires[client]->reply.bytes; }
+  std::size_t sum(const std::function<std::size_t(const hand::Wire&)>& count) const {
+    std::size_t all = 0;
+    for (const auto& wire : network.wires)
+      all += count(*wire);
+    return all;
+  }
+  std::size_t writes() const {
+    return sum([](const hand::Wire& wire) { return wire.reply.writes; });
+  }
+
+  /// Calls `each` once in each of the next turns.
+  void in_turns(int turns, const std::function<void()>& each) {
+    if (turns == 0) return;
+    runtime.at_input_end([this, turns, each] {
+      each();
+      in_turns(turns - 1, each);
+    });
+  }
+  /// Runs the server, and returns by how much the count has grown in one turn at most.
+  std::size_t most_in_a_turn(const std::function<std::size_t()>& count) {
+    std::size_t most = 0;
+    std::size_t before = count();
+    in_turns(1000, [&] { most = std::max(most, count() - std::exchange(before, count())); });
+    runtime.settle();
+    return most;
+  }
+  void answer_all() {
+    for (runtime.settle(); !replica->writes.empty() || !replica->reads.empty(); runtime.settle())
+      replica->answer_all();
+  }
+
+  hand::HandNetwork network;
+  hand::HandRuntime& runtime = *network.runtime;
+  std::shared_ptr<FakeReplica> replica = std::make_shared<FakeReplica>();
+  RedisServer server{network.runtime,
+                     std::make_shared<hand::HandStreamLayer>(network, ServerAddress{"server:7400"}),
+                     replica,
+                     {.long_work_max = {}}};
+  std::vector<std::unique_ptr<Stream>> streams;
+};
+
+TEST_F(ManyBusyClients, RunSlowCommandsInTurns) {
+  all_send("INFO\r\n");
+  EXPECT_LE(most_in_a_turn([&] { return writes(); }), 2U);
+  EXPECT_EQ(writes(), kClients);
+}
+
+TEST_F(ManyBusyClients, RunALongPipelineInTurns) {
+  send(0, repeated("INCR key\r\n", 1000));
+  EXPECT_LT(most_in_a_turn([&] { return replica->writes.size(); }), 500U);
+  EXPECT_EQ(replica->writes.size(), 1000U);
+}
+
+TEST_F(ManyBusyClients, SubmitLargeOrSlowTransactionsInTurns) {
+  for (const std::string& begin :
+       {"MULTI\r\n" + repeated("INCR n\r\n", 200), std::string{"MULTI\r\nINCR n\r\nINFO\r\n"},
+        "WATCH " + std::string(2000, 'k') + "\r\nMULTI\r\n"}) {
+    all_send(begin);
+    answer_all();
+    all_send("EXEC\r\n");
+    EXPECT_LE(most_in_a_turn([&] { return replica->writes.size(); }), 2U);
+    EXPECT_EQ(replica->writes.size(), kClients);
+    answer_all();
+  }
+}
+
+TEST_F(ManyBusyClients, ReceiveLargeRequestsInTurns) {
+  const std::string request = "*3\r\n" + bulk("SET") + bulk("k") + bulk(std::string(100'000, 'x'));
+  all_send(request.substr(0, 20'000));
+  runtime.settle();
+  all_send(request.substr(20'000));
+  const auto reads = [&] { return sum([](const hand::Wire& wire) { return wire.request.reads; }); };
+  EXPECT_LE(most_in_a_turn(reads), 2U);
+  EXPECT_EQ(replica->writes.size(), kClients);
+}
+
+TEST_F(ManyBusyClients, SendLargeRepliesInTurns) {
+  const std::string value(100'000, 'x');
+  replica->apply(kv::encode_command(kv::SetCommand{.key = view_of("k"), .value = view_of(value)}));
+  all_send("GET k\r\n");
+  runtime.settle();
+  replica->answer_all();
+  EXPECT_LE(most_in_a_turn([&] { return writes(); }), 2U);
+  for (std::size_t client = 0; client < kClients; ++client)
+    EXPECT_TRUE(received(client) == bulk(value)) << client;
+}
+
+TEST_F(ManyBusyClients, DoNotHoldUpSmallRequests) {
+  constexpr std::size_t kLast = kClients - 1;
+  for (std::size_t client = 0; client < kLast; ++client)
+    send(client, repeated("INFO\r\n", 10));
+  send(kLast, "PING\r\nSELECT 0\r\nSET k 1\r\nMULTI\r\nGET k\r\nEXEC\r\n");
+  std::string soon;
+  in_turns(5, [&] {
+    replica->answer_all();
+    soon = received(kLast);
+  });
+  runtime.settle();
+  EXPECT_EQ(soon, "+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n$1\r\n1\r\n");
+}
+
+// Small writes keep the queue of OpenWrites filled, and INFO that of LongWork.
+TEST_F(ManyBusyClients, DoNotStarveALargeWrite) {
+  for (std::size_t client = 2; client < kClients; ++client)
+    send(client, repeated("INCR n\r\n", 2000));
+  runtime.settle();
+  ASSERT_EQ(replica->writes.size(), OpenWrites::kWritesMax);
+  send(0, repeated("INFO\r\n", 200));
+  send(1, "SET large " + std::string(2000, 'x') + "\r\n");
+  std::size_t answered = 0;
+  bool has_begun = false;
+  in_turns(100, [&] {
+    replica->answer(replica->writes[answered++]);
+    has_begun = has_begun || replica->writes.back().command.size() > 2000;
+  });
+  runtime.settle();
+  EXPECT_TRUE(has_begun);
+}
+
+TEST_F(ManyBusyClients, ResumeTheirWritesInTurns) {
+  all_send(repeated("INCR n\r\n", 1000));
+  runtime.settle();
+  replica->answer_all();
+  EXPECT_LT(most_in_a_turn([&] { return replica->writes.size(); }), 1000U);
+  EXPECT_EQ(replica->writes.size(), kClients * 1000 - OpenWrites::kWritesMax);
+}
+
+TEST_F(ManyBusyClients, DoNotHideATransactionFromAWatchThatFails) {
+  send(0, "WATCH " + std::string(20'000, 'k') + "\r\n");
+  runtime.settle();
+  for (std::size_t client = 1; client < kClients; ++client)
+    send(client, "INFO\r\n");
+  send(0, "MULTI\r\nINCR n\r\nEXEC\r\n");
+  in_turns(1, [&] {
+    std::exchange(replica->reads, {}).at(0).done(refused(Errc::not_leader, "no leader"));
+  });
+  answer_all();
+  EXPECT_EQ(received(0), "-CLUSTERDOWN not executed: no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
+}
+
+TEST_F(ManyBusyClients, GetAReplyForEachExecutedWriteAtAStop) {
+  all_send(repeated("SET key 1\r\n", 500));
+  bool stopped = false;
+  in_turns(1, [&] { server.stop([&] { stopped = true; }); });
+  answer_all();
+  runtime.advance(11s);  // the clients do not read
+  EXPECT_TRUE(stopped);
+  EXPECT_GT(replica->index, 0U);
+  EXPECT_LT(replica->index, 500U);
+  EXPECT_EQ(sum([](const hand::Wire& wire) { return wire.reply.bytes.size(); }),
+            replica->index * std::string_view{"+OK\r\n"}.size());
+}
+
+TEST_F(ManyBusyClients, GetAllRepliesInOrderAlsoAfterTheyHaveStoppedSending) {
+  const std::string value(40'000, 'x');
+  std::string replies;
+  for (int count = 1; count <= 5; ++count) {
+    replies += "+OK\r\n:" + std::to_string(count) + "\r\n" + bulk("e") + bulk(value) +
+               repeated("$-1\r\n", 200);
+  }
+  for (std::size_t client = 0; client < kClients; ++client) {
+    send(client, repeated("SET k " + value + "\r\nINCR n" + std::to_string(client) +
+                              "\r\nECHO e\r\nGET k\r\n" + repeated("GET none\r\n", 200),
+                          5));
+    network.wires[client]->request.closed = true;
+  }
+  answer_all();
+  for (std::size_t client = 0; client < kClients; ++client) {
+    EXPECT_TRUE(received(client) == replies) << client;
+    EXPECT_TRUE(network.wires[client]->reply.closed) << client;
+  }
+}
+
+}  // namespace
+}  // namespace proa::server
