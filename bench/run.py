@@ -6,8 +6,8 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
-tail, server, commands, setups, pipeline, etcd, pauses, start, restart, memory, restores, transfer and
-failover.
+tail, server, commands, setups, pipeline, etcd, pauses, bursts, start, restart, memory, restores, transfer
+and failover.
 Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
 --docs also writes tables, bars and a plot to docs/. The second line of options is for writes and machine;
 --against also measures the programs of another build, for writes and setups.
@@ -21,6 +21,7 @@ import sys
 import tempfile
 
 import beside_etcd
+import bursts
 import core_alone
 import failover
 import follower_and_tls
@@ -177,6 +178,14 @@ def measure_pauses(arguments):
             pauses.pauses_table(waits), large], []
 
 
+def measure_bursts(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    if why := redis_benchmark.missing():
+        return [f"Bursts are skipped: {why}"], []
+    clients, rounds = (5, 1) if arguments.quick else (500, 3)
+    with folder_for(arguments, "bursts") as folder:
+        return [bursts.measure(arguments.binaries / "proa", folder, clients, rounds)], []
+
+
 def measure_start(arguments):
     entries = 500_000 if arguments.quick else 10_000_000
     if why := long_log.missing(pathlib.Path(arguments.data), entries):
@@ -236,9 +245,9 @@ def measure_failover(arguments):
 PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
          "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
          "commands": measure_commands, "setups": measure_setups, "pipeline": measure_pipeline,
-         "etcd": measure_etcd, "pauses": measure_pauses, "start": measure_start, "restart": measure_restart,
-         "memory": measure_memory, "restores": measure_restores, "transfer": measure_transfer,
-         "failover": measure_failover}
+         "etcd": measure_etcd, "pauses": measure_pauses, "bursts": measure_bursts, "start": measure_start,
+         "restart": measure_restart, "memory": measure_memory, "restores": measure_restores,
+         "transfer": measure_transfer, "failover": measure_failover}
 
 
 def parse_arguments():
