@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "proa/base/host_port.hpp"
+#include "proa/runtime/detail/socket_events.hpp"
 #include "proa/runtime/detail/unique_fd.hpp"
 #include "proa/runtime/tcp.hpp"
 
@@ -66,6 +67,37 @@ TEST(TcpListening, AcceptsManyConnectionsInOneTurn) {
   runtime->run_on_loop(listen);
   EXPECT_GT(in_first_turn.get_future().get(), 10);
   Fn<void()> stop = [&] { layer->stop_listening(); };
+  runtime->run_on_loop(stop);
+}
+
+TEST(TcpListening, AnotherPortDoesNotWaitBehindOneOfLowPriority) {
+  constexpr std::size_t kClients = detail::SocketEvents::kEventsMax + 50;
+  const auto runtime = make_runtime().value();
+  const auto for_clients = tcp_stream_layer(runtime, {.low_priority = true}).value();
+  const auto for_servers = tcp_stream_layer(runtime, {}).value();
+  std::vector<detail::UniqueFd> other_ends;
+  const auto connect = [&](const StreamLayer& layer) {
+    EXPECT_TRUE(connect_to(layer, other_ends.emplace_back(::socket(AF_INET, SOCK_STREAM, 0))));
+  };
+  std::vector<std::unique_ptr<Stream>> streams;  // the clients, then a server
+  std::size_t called = 0;
+  std::promise<std::size_t> called_before_server;
+  const auto accepted = [&](std::unique_ptr<Stream> stream) {
+    streams.push_back(std::move(stream));
+    if (streams.size() < kClients) return connect(*for_clients);
+    if (streams.size() == kClients) return connect(*for_servers);
+    for (std::size_t client = 0; client < kClients; ++client)
+      streams[client]->when_writable([&] { ++called; });
+    streams.back()->when_writable([&] { called_before_server.set_value(called); });
+  };
+  Fn<void()> listen = [&] {
+    EXPECT_TRUE(for_clients->listen(accepted));
+    EXPECT_TRUE(for_servers->listen(accepted));
+    connect(*for_clients);
+  };
+  runtime->run_on_loop(listen);
+  EXPECT_LE(called_before_server.get_future().get(), detail::SocketEvents::kEventsMax);
+  Fn<void()> stop = [&] { streams.clear(); };
   runtime->run_on_loop(stop);
 }
 

@@ -1,5 +1,6 @@
 #include "proa/runtime/detail/socket_events.hpp"
 
+#include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/timerfd.h>
 
@@ -8,6 +9,7 @@
 #include <cerrno>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "proa/base/assert.hpp"
 
@@ -42,6 +44,8 @@ UniqueFd WatchedSocket::release() {
   writable_ = nullptr;
   return std::exchange(socket_, {});
 }
+
+void WatchedSocket::lower_priority() { events_->of_normal_priority_.erase(this); }
 
 void WatchedSocket::when_readable(Fn<void()> callback) {
   PROA_ASSERT(!readable_);
@@ -99,6 +103,7 @@ bool SocketEvents::control(int operation, int file, std::uint32_t events, void* 
 bool SocketEvents::add(WatchedSocket& socket) {
   socket.awaited_ = kNothingAwaited;
   if (!control(EPOLL_CTL_ADD, socket.get(), kNothingAwaited, &socket)) return false;
+  of_normal_priority_.insert(&socket);
   if (++sockets_ == 1 && used_) used_();
   return true;
 }
@@ -108,6 +113,7 @@ void SocketEvents::remove(WatchedSocket& socket) {
   (void)control(EPOLL_CTL_DEL, socket.get(), 0, nullptr);
   for (epoll_event& event : std::span{ready_}.first(ready_count_))
     if (event.data.ptr == &socket) event.data.ptr = nullptr;
+  of_normal_priority_.erase(&socket);
   if (--sockets_ == 0 && used_) used_();
 }
 
@@ -117,7 +123,35 @@ void SocketEvents::find(int timeout_ms) {
   ready_count_ = static_cast<std::size_t>(std::max(count, 0));  // a signal may have ended the wait
 }
 
+/// Asks poll(), because epoll has one queue for all ready sockets. A second epoll would cost time
+/// also while that queue is short. If poll() fails or finds too many, epoll reports them later.
+void SocketEvents::find_of_normal_priority() {
+  static_assert(POLLIN == EPOLLIN && POLLOUT == EPOLLOUT && (POLLERR | POLLHUP) == kEnded);
+  std::vector<pollfd> files;
+  files.reserve(of_normal_priority_.size());
+  for (const WatchedSocket* const socket : of_normal_priority_) {
+    const int events = (socket->readable_ ? POLLIN : 0) | (socket->writable_ ? POLLOUT : 0);
+    files.push_back({.fd = socket->get(), .events = static_cast<short>(events), .revents = 0});
+  }
+  if (::poll(files.data(), files.size(), 0) <= 0) return;
+  auto file = files.begin();
+  for (WatchedSocket* const socket : of_normal_priority_) {
+    const auto events = static_cast<std::uint32_t>((file++)->revents);
+    if (events != 0 && ready_count_ < kEventsMax)
+      ready_[ready_count_++] = {.events = events, .data = {.ptr = socket}};
+  }
+}
+
 std::size_t SocketEvents::handle() {
+  const std::size_t events = call_ready();
+  if (events == kEventsMax && of_normal_priority_.size() < sockets_) {
+    find_of_normal_priority();
+    call_ready();
+  }
+  return events;
+}
+
+std::size_t SocketEvents::call_ready() {
   for (epoll_event& event : std::span{ready_}.first(ready_count_))
     call(event);
   return std::exchange(ready_count_, 0);

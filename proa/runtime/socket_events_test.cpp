@@ -6,8 +6,10 @@
 #include <unistd.h>
 
 #include <array>
+#include <list>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "proa/runtime/detail/clock.hpp"
 
@@ -87,6 +89,62 @@ TEST_F(Sockets, MayBeDestroyedByACallback) {
   EXPECT_EQ(wait(), 2U);
   EXPECT_EQ(calls_, 1);
   EXPECT_FALSE(events_->has_sockets());
+}
+
+/// More sockets of low priority are ready than one check handles.
+struct BehindManyClients : Sockets {
+  static constexpr int kEventsMax = SocketEvents::kEventsMax;
+
+  BehindManyClients() {
+    add_ready(kEventsMax + 1);
+    for (Connection& client : connections)
+      client.socket.lower_priority();
+  }
+  void add_ready(int count) {
+    for (; count > 0; --count) {
+      connections.emplace_back(events_).socket.when_readable(counting());
+      connections.back().receive_a_byte();
+    }
+  }
+
+  std::list<Connection> connections;
+};
+
+TEST_F(BehindManyClients, AnotherSocketIsCalledAtOnceIfItIsReady) {
+  std::vector<char> called;
+  Connection readable(events_);
+  Connection writable(events_);
+  Connection ended(events_);
+  readable.socket.when_readable([&] { called.push_back('r'); });
+  writable.socket.when_readable([&] { called.push_back('?'); });
+  writable.socket.when_writable([&] { called.push_back('w'); });
+  ended.socket.when_readable([&] { called.push_back('e'); });
+  readable.receive_a_byte();
+  ended.other = {};
+  EXPECT_EQ(events_->check(), SocketEvents::kEventsMax);
+  EXPECT_THAT(called, testing::UnorderedElementsAre('r', 'w', 'e'));
+  EXPECT_EQ(calls_, kEventsMax);
+}
+
+TEST_F(BehindManyClients, ManyOtherSocketsTakeSeveralChecks) {
+  add_ready(kEventsMax + 1);
+  (void)events_->check();
+  EXPECT_EQ(calls_, 2 * kEventsMax);
+  (void)events_->check();
+  EXPECT_EQ(calls_, 2 * kEventsMax + 2);
+}
+
+TEST_F(BehindManyClients, AnotherSocketMayBeDestroyedByACallback) {
+  std::list<Connection> others;
+  while (others.size() < 3) {
+    others.emplace_back(events_).socket.when_writable([&, this] {
+      ++calls_;
+      others.clear();
+    });
+  }
+  others.pop_back();
+  (void)events_->check();
+  EXPECT_EQ(calls_, kEventsMax + 1);
 }
 
 TEST_F(Sockets, TellWhenTheFirstIsOpenedAndTheLastIsClosed) {

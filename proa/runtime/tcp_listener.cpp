@@ -57,6 +57,7 @@ TcpListener::TcpListener(std::shared_ptr<AsioRuntime> runtime, const TcpOptions&
     : runtime_(std::move(runtime)),
       connections_max_(options.connections_max),
       accepts_per_turn_max_(options.accepts_per_turn_max),
+      low_priority_(options.low_priority),
       slots_(std::make_shared<int>()),
       vanished_(runtime_) {}
 
@@ -137,6 +138,8 @@ Result<void> TcpListener::accept(Fn<void(std::unique_ptr<Stream>)> accepted) {
     if (!port.socket.open(runtime_->context().sockets, std::move(port.bound))) {
       return fail(Errc::io_error, "cannot wait for connections: " + system_reason(errno));
     }
+    // Otherwise a client could be accepted again before its old connection is closed.
+    if (low_priority_) port.socket.lower_priority();
     accept_next(port);
   }
   return {};
@@ -196,6 +199,7 @@ void TcpListener::take(UniqueFd socket) {
   auto connection = make_tcp_connection(runtime_->context().sockets, std::move(socket));
   if (!connection) return;  // the other side has closed it
   (*connection)->slot = slots_;
+  if (low_priority_) (*connection)->socket.lower_priority();
   vanished_.watch(*connection);
   accepted_(std::make_unique<TcpStream>(*std::move(connection)));
 }

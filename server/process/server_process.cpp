@@ -100,7 +100,8 @@ Result<void> ServerProcess::open_ports() {
   }
   PROA_TRY(client_port_, open_port({.bind = settings_.listen,
                                     .connections_max = clients_max_ + kRefusedMax,
-                                    .accepts_per_turn_max = kAcceptsPerTurnMax}));
+                                    .accepts_per_turn_max = kAcceptsPerTurnMax,
+                                    .low_priority = true}));
   if (!settings_.http.empty()) {
     PROA_TRY(http_port_,
              open_port({.bind = settings_.http, .connections_max = HttpLimits{}.connections_max}));

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
 
 #include "proa/base/fn.hpp"
 #include "proa/base/time.hpp"
@@ -28,6 +29,7 @@ class WatchedSocket {
   /// Drops the callbacks. The socket is closed unless the caller keeps it.
   UniqueFd release();
   int get() const { return socket_.get(); }
+  void lower_priority();  ///< after open(); see TcpOptions::low_priority
 
   /// Each runs `callback` once: when there is something to read or room to write, or when the
   /// socket has ended or failed. The callback may destroy this object.
@@ -56,6 +58,7 @@ class SocketEvents {
 
   void wait() { find(-1); }  ///< until there is an event; call handle() next
   /// Calls the sockets that the last wait found ready, and returns the number of its events.
+  /// After kEventsMax events, the ready sockets of normal priority pass those of low priority.
   std::size_t handle();
   std::size_t check() {  ///< handles what is ready now
     find(0);
@@ -76,6 +79,8 @@ class SocketEvents {
   friend class WatchedSocket;
 
   void find(int timeout_ms);
+  void find_of_normal_priority();
+  std::size_t call_ready();
   void call(epoll_event& event);
   [[nodiscard]] bool add(WatchedSocket& socket);
   void remove(WatchedSocket& socket);
@@ -86,6 +91,7 @@ class SocketEvents {
   UniqueFd wake_;
   Instant timer_due_ = Instant::never();
   std::size_t sockets_ = 0;
+  std::set<WatchedSocket*> of_normal_priority_ = {};
   Fn<void()> used_ = {};
   std::array<epoll_event, kEventsMax> ready_ = {};
   std::size_t ready_count_ = 0;  ///< of `ready_`, until they are handled

@@ -52,6 +52,7 @@ class TcpListener : public std::enable_shared_from_this<TcpListener> {
   Fn<void(std::unique_ptr<Stream>)> accepted_;
   const std::size_t connections_max_;
   const std::size_t accepts_per_turn_max_;
+  const bool low_priority_;
   std::shared_ptr<const void> slots_;  ///< each open connection holds a reference, which counts it
   VanishedPeers vanished_;
   Instant silent_until_ = {};  ///< complain() logs nothing before
