@@ -81,8 +81,9 @@ std::int64_t kill(Session& session, const KillFilter& filter) {
 }
 
 void end_pause(const ServerContext& server) {
-  for (const auto& [id, client] : server.clients)
-    client->end_pause();
+  for (const auto& [id, client] : server.clients) {
+    if (client->awaits_pause_end()) client->end_pause();
+  }
 }
 
 }  // namespace

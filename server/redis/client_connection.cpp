@@ -58,6 +58,8 @@ void ClientConnection::on_readable() {
   if (!may_receive()) return;
   receive();
   handle_requests();
+  // Without a wait in FlushQueue: the client may connect again, and must not count twice.
+  if (input_ended_ && is_done()) end();
 }
 
 void ClientConnection::receive() {
@@ -403,10 +405,10 @@ void ClientConnection::on_reply(std::uint64_t number, Route route, Result<kv::Re
   flush_later();
 }
 
-// At the end of the turn, so that all replies of the turn leave in one write.
+// At the end of a turn, so that all replies until then leave in one write.
 void ClientConnection::flush_later() {
   if (std::exchange(flush_is_scheduled_, true)) return;
-  session_.server->runtime->at_turn_end([weak = weak_from_this()] {
+  session_.server->flushes->add([weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;
     self->flush_is_scheduled_ = false;
@@ -431,7 +433,7 @@ void ClientConnection::flush() {
   if (replies_.empty() && !session_.transaction) received_.shrink();
   count_memory();
   if (!input_ended_) is_finishing_ ? await_bytes() : store_requests_if_unread();
-  if (is_finishing_ && replies_.empty() && outbox_.empty()) {
+  if (is_done()) {
     if (input_ended_) return end();
     if (!std::exchange(awaits_delivery_, true)) end_once_delivered(session_.server->runtime->now());
     return;

@@ -48,6 +48,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   /// A request is unanswered, and not because the client has to read first.
   bool awaits_answer() const {
     return awaits_share_ || waits_to_receive_ || waits_to_handle_ || waits_to_send_ ||
+           (flush_is_scheduled_ && !is_finishing_) ||
            unanswered() > (reads_await_room_ ? reads_.size() : 0);
   }
   bool is_finishing() const { return is_finishing_; }
@@ -114,6 +115,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void on_reply(std::uint64_t number, Route route, Result<kv::Reply> reply);
   void flush_later();
   void flush();
+  bool is_done() const { return is_finishing_ && replies_.empty() && outbox_.empty(); }
   void write_replies();
   void count_memory();
 

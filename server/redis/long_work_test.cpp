@@ -1,12 +1,10 @@
 #include "server/redis/long_work.hpp"
 
-#include <algorithm>
-#include <functional>
 #include <string>
 
 #include "proa/transport/detail/hand_driven.hpp"
+#include "server/redis/many_clients_test.hpp"
 #include "server/redis/open_writes.hpp"
-#include "server/redis/redis_fixture_test.hpp"
 
 namespace proa::server {
 namespace {
@@ -63,64 +61,10 @@ std::string bulk(const std::string& text) {
 }
 
 /// The server has no time for long work. So it does one step in a turn, and two in the first.
-struct ManyBusyClients : ::testing::Test {
+struct ManyBusyClients : ManyClients {
   static constexpr std::size_t kClients = 20;
 
-  void SetUp() override {
-    ASSERT_TRUE(server.start());
-    while (streams.size() < kClients)
-      streams.push_back(network.open({"server:7400"}));
-    runtime.settle();
-  }
-
-  void send(std::size_t client, const std::string& text) {
-    network.wires[client]->request.bytes += text;
-    network.wires[client]->wake(runtime);
-  }
-  void all_send(const std::string& text) {
-    for (std::size_t client = 0; client < kClients; ++client)
-      send(client, text);
-  }
-  std::string& received(std::size_t client) { return network.wires[client]->reply.bytes; }
-  std::size_t sum(const std::function<std::size_t(const hand::Wire&)>& count) const {
-    std::size_t all = 0;
-    for (const auto& wire : network.wires)
-      all += count(*wire);
-    return all;
-  }
-  std::size_t writes() const {
-    return sum([](const hand::Wire& wire) { return wire.reply.writes; });
-  }
-
-  /// Calls `each` once in each of the next turns.
-  void in_turns(int turns, const std::function<void()>& each) {
-    if (turns == 0) return;
-    runtime.at_input_end([this, turns, each] {
-      each();
-      in_turns(turns - 1, each);
-    });
-  }
-  /// Runs the server, and returns by how much the count has grown in one turn at most.
-  std::size_t most_in_a_turn(const std::function<std::size_t()>& count) {
-    std::size_t most = 0;
-    std::size_t before = count();
-    in_turns(1000, [&] { most = std::max(most, count() - std::exchange(before, count())); });
-    runtime.settle();
-    return most;
-  }
-  void answer_all() {
-    for (runtime.settle(); !replica->writes.empty() || !replica->reads.empty(); runtime.settle())
-      replica->answer_all();
-  }
-
-  hand::HandNetwork network;
-  hand::HandRuntime& runtime = *network.runtime;
-  std::shared_ptr<FakeReplica> replica = std::make_shared<FakeReplica>();
-  RedisServer server{network.runtime,
-                     std::make_shared<hand::HandStreamLayer>(network, ServerAddress{"server:7400"}),
-                     replica,
-                     {.long_work_max = {}}};
-  std::vector<std::unique_ptr<Stream>> streams;
+  void SetUp() override { start(kClients, {.long_work_max = {}}); }
 };
 
 TEST_F(ManyBusyClients, RunSlowCommandsInTurns) {
@@ -222,10 +166,20 @@ TEST_F(ManyBusyClients, DoNotHideATransactionFromAWatchThatFails) {
   EXPECT_EQ(received(0), "-CLUSTERDOWN not executed: no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
 }
 
+TEST_F(ManyBusyClients, KeepAPauseThatBeginsWhileTheyWait) {
+  send(0, repeated("INCR n\r\n", 1000));
+  send(1, "CLIENT PAUSE 5000 WRITE\r\n");
+  runtime.advance(4s);
+  EXPECT_GT(replica->writes.size(), 0U);
+  EXPECT_LT(replica->writes.size(), 500U);
+  runtime.advance(1s);
+  EXPECT_EQ(replica->writes.size(), 1000U);
+}
+
 TEST_F(ManyBusyClients, GetAReplyForEachExecutedWriteAtAStop) {
   all_send(repeated("SET key 1\r\n", 500));
   bool stopped = false;
-  in_turns(1, [&] { server.stop([&] { stopped = true; }); });
+  in_turns(1, [&] { server->stop([&] { stopped = true; }); });
   answer_all();
   runtime.advance(11s);  // the clients do not read
   EXPECT_TRUE(stopped);

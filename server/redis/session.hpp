@@ -9,6 +9,7 @@
 
 #include "proa/base/logger.hpp"
 #include "proa/port/runtime.hpp"
+#include "server/redis/flush_queue.hpp"
 #include "server/redis/long_work.hpp"
 #include "server/redis/open_writes.hpp"
 #include "server/redis/redis_server_options.hpp"
@@ -52,6 +53,7 @@ struct ServerContext {
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> clients = {};  ///< by Session::id
   ClientPause pause = {};
   SavedSnapshots saves = {};
+  std::shared_ptr<FlushQueue> flushes = std::make_shared<FlushQueue>(runtime);
   std::shared_ptr<LongWork> long_work = std::make_shared<LongWork>(runtime, options.long_work_max);
   std::shared_ptr<OpenWrites> open_writes =
       std::make_shared<OpenWrites>(runtime, options.long_work_max);
