@@ -30,6 +30,7 @@ OK = 0
 LIMIT = 60.0  # seconds for each step of a healthy cluster
 LAG_MAX = 1000  # entries that a server may be behind the leader under load
 SNAPSHOT_INTERVAL = 300.0  # seconds, more than a server waits before it takes a snapshot
+WRITES_MIN = 400  # with each mix of old and new servers
 ADDED = "n4"
 
 
@@ -57,6 +58,10 @@ class Writer:
             if client("SET", f"key:{number}", number) == "OK":
                 self.acknowledged[f"key:{number}"] = str(number)
 
+    def wait_for_more(self) -> None:
+        wanted = len(self.acknowledged) + WRITES_MIN
+        wait_until(lambda: len(self.acknowledged) >= wanted, f"{WRITES_MIN} more writes are acknowledged")
+
     def end(self) -> dict[str, str]:
         self._ends.set()
         self._thread.join()
@@ -75,16 +80,19 @@ class Upgrade:
         writer = Writer(cluster)
         self.replace("n1")
         self.lead_in_turn()
+        writer.wait_for_more()
         self.add(self.new, from_leader="n3")
         self.remove_added()
         self.lead("n2")
         self.cluster.kill("n2")  # an old and a new server elect the next leader
         self.run_new("n2")
         self.lead_in_turn()
+        writer.wait_for_more()
         self.add(self.old, from_leader="n1")
         self.replace("n3")
         self.replace(ADDED)
         self.lead_in_turn()
+        writer.wait_for_more()
         written = writer.end()
         self.check(written)
         print(f"{len(written)} acknowledged writes: every one of them is on all servers")
@@ -158,7 +166,6 @@ class Upgrade:
         shutil.rmtree(self.cluster.members.pop().data)
 
     def check(self, written: dict[str, str]) -> None:
-        expect(len(written) > 1000, f"only {len(written)} writes were acknowledged")
         for member in self.cluster.members:
             with contextlib.closing(Client(member.clients)) as client:
                 wrong = [key for keys in in_parts(list(written))
