@@ -1,10 +1,12 @@
-"""The longest wait of one client while many others send long requests at the same moment."""
+"""The longest wait of one client while many others send requests at the same moment."""
 
 from __future__ import annotations
 
 import contextlib
 import dataclasses
+import math
 import pathlib
+import resource
 import selectors
 import socket
 import statistics
@@ -12,12 +14,20 @@ import time
 from concurrent.futures import ProcessPoolExecutor
 
 from pauses import longest_wait
-from redis_benchmark import PROA, REDIS, redis_server
-from servers import Client, Cluster
+from redis_benchmark import REDIS, redis_server
+from servers import Client, Cluster, RedisError
 from tables import table
 
 SILENCE_SECONDS_MAX = 120
+OTHER_FILES = 500  # that a server keeps for other things than its clients
 LAST_REPLY = b"the end\r\n"
+
+
+@dataclasses.dataclass(frozen=True)
+class Burst:
+    name: str
+    clients: int
+    requests: bytes  # of each client
 
 
 @dataclasses.dataclass
@@ -31,15 +41,19 @@ def request(*words: object) -> bytes:
     return Client.encode(words)
 
 
-def all_bursts() -> dict[str, bytes]:
-    """What each client sends."""
-    return {
-        "4,000 `GET`s": 4000 * request("GET", "key"),
-        "a transaction of 4,000 `SET`s": request("MULTI") + 4000 * request("SET", "key", 1) + request("EXEC"),
-        "`MGET` of 5,000 keys": request("MGET", *range(5000)),
-        "`SET` of 1 MiB": request("SET", "large", "x" * 2**20),
-        "4 `COMMAND`s": 4 * request("COMMAND"),
-    }
+def all_bursts(clients: int, many_clients: int) -> list[Burst]:
+    read, write = request("GET", "key"), request("SET", "key", 1)
+    return [
+        Burst("4,000 `GET`s", clients, 4000 * read),
+        Burst("a transaction of 4,000 `SET`s", clients, request("MULTI") + 4000 * write + request("EXEC")),
+        Burst("`MGET` of 5,000 keys", clients, request("MGET", *range(5000))),
+        Burst("`SET` of 1 MiB", clients, request("SET", "large", "x" * 2**20)),
+        Burst("4 `COMMAND`s", clients, 4 * request("COMMAND")),
+        Burst("40 `GET`s", many_clients, 40 * read),
+        Burst("120 inline `GET`s", many_clients, 120 * b"GET k\r\n"),
+        Burst("30 `SET`s", many_clients, 30 * write),
+        Burst("`GET` of 30 kB", many_clients, request("GET", "page")),
+    ]
 
 
 def send_at_once(port: int, clients: int, requests: bytes) -> None:
@@ -73,16 +87,34 @@ def go_on(selector: selectors.BaseSelector, client: Progress, events: int) -> No
             selector.unregister(client.connection)
 
 
-def wait_and_seconds(port: int, clients: int, requests: bytes) -> tuple[float, float]:
+def wait_and_seconds(port: int, burst: Burst, follower_port: int | None = None) -> tuple[float, float]:
     """The burst comes from another process, so that it does not delay the client that measures."""
     with ProcessPoolExecutor(1) as other_process:
         began = time.monotonic()
-        burst = other_process.submit(send_at_once, port, clients, requests)
-        return longest_wait(port, burst.result, ("PING",)), time.monotonic() - began
+        sent = other_process.submit(send_at_once, port, burst.clients, burst.requests)
+        command = ("GET", "key") if follower_port else ("PING",)
+        try:
+            wait = longest_wait(follower_port or port, sent.result, command)
+        except RedisError:  # the follower has found no leader; the table counts the error
+            sent.result()
+            wait = math.inf
+        return wait, time.monotonic() - began
 
 
-def term_of(cluster: Cluster) -> int:
-    return int(cluster.client(cluster.wait_leader())("INFO").split("raft_term:")[1].split()[0])
+def info_of(port: int, field: str) -> int:
+    with contextlib.closing(Client(port)) as client:
+        return int(client("INFO").split(f"{field}:")[1].split()[0])
+
+
+def terms_and_errors(cluster: Cluster) -> tuple[int, int]:
+    return (max(info_of(member.clients, "raft_term") for member in cluster.members),
+            sum(info_of(member.clients, "total_error_replies") for member in cluster.members))
+
+
+def leader_and_follower(cluster: Cluster) -> tuple[int, int]:
+    """Their ports."""
+    leader = cluster.member(cluster.wait_leader())
+    return leader.clients, next(member.clients for member in cluster.members if member != leader)
 
 
 def medians(runs: list[tuple[float, float]]) -> str:
@@ -90,18 +122,30 @@ def medians(runs: list[tuple[float, float]]) -> str:
             f"({statistics.median(seconds for _, seconds in runs):.1f} s)")
 
 
-def measure(program: pathlib.Path, folder: pathlib.Path, clients: int, rounds: int) -> str:
-    rows = []
+def row_of(burst: Burst, cluster: Cluster, redis_port: int, rounds: int) -> tuple[str, ...]:
+    before = terms_and_errors(cluster)
+    at_leader, at_follower, at_redis = [], [], []
+    for _ in range(rounds):
+        at_leader.append(wait_and_seconds(leader_and_follower(cluster)[0], burst))
+        leader, follower = leader_and_follower(cluster)
+        at_follower.append(wait_and_seconds(leader, burst, follower))
+        at_redis.append(wait_and_seconds(redis_port, burst))
+    counts = (str(now - then) for now, then in zip(terms_and_errors(cluster), before, strict=True))
+    return (burst.name, f"{burst.clients:,}", medians(at_leader), medians(at_follower), *counts,
+            medians(at_redis))
+
+
+def measure(program: pathlib.Path, folder: pathlib.Path, clients: int, many_clients: int, rounds: int) -> str:
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    many_clients = min(many_clients, files_max - OTHER_FILES)
     with (contextlib.closing(Cluster(program, folder / "three", 3)) as cluster,
-          redis_server(folder / "redis") as redis_port):
+          redis_server(folder / "redis", "--tcp-backlog", 4096) as redis_port):
         cluster.start_all()
-        for name, requests in all_bursts().items():
-            term = term_of(cluster)
-            proa, redis = [], []
-            for _ in range(rounds):
-                leader = cluster.member(cluster.wait_leader())
-                proa.append(wait_and_seconds(leader.clients, clients, requests))
-                redis.append(wait_and_seconds(redis_port, clients, requests))
-            rows.append((name, medians(proa), str(term_of(cluster) - term), medians(redis)))
-    return (f"The longest `PING`, and in brackets the time of the burst; median of {rounds}:\n\n" +
-            table((f"Each of {clients} clients sends", PROA, "Elections in all runs", REDIS), rows))
+        for port in (leader_and_follower(cluster)[0], redis_port):
+            send_at_once(port, 1, request("SET", "page", "x" * 30_000))
+        rows = [row_of(burst, cluster, redis_port, rounds) for burst in all_bursts(clients, many_clients)]
+    return (f"The longest wait, and in brackets the time of the burst; median of {rounds}. "
+            "Elections and errors are those of all runs:\n\n" +
+            table(("Each client sends", "Clients", "`PING`, leader", "`GET`, follower", "Elections", "Errors",
+                   f"`PING`, {REDIS}"), rows))

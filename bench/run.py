@@ -181,9 +181,9 @@ def measure_pauses(arguments):
 def measure_bursts(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
     if why := redis_benchmark.missing():
         return [f"Bursts are skipped: {why}"], []
-    clients, rounds = (5, 1) if arguments.quick else (500, 3)
+    clients, many_clients, rounds = (5, 50, 1) if arguments.quick else (500, 9000, 3)
     with folder_for(arguments, "bursts") as folder:
-        return [bursts.measure(arguments.binaries / "proa", folder, clients, rounds)], []
+        return [bursts.measure(arguments.binaries / "proa", folder, clients, many_clients, rounds)], []
 
 
 def measure_start(arguments):
