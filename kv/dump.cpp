@@ -95,33 +95,54 @@ void put_length(ByteWriter& into, std::size_t length) {
 
 Failure damaged() { return fail(Errc::corrupt, "damaged"); }
 
-/// Of the format LZF. Copies bytes of the input, or earlier ones of the output.
-Result<std::string> decompress(ByteView input, std::size_t bytes) {
-  constexpr std::uint8_t kLiteralsMax = 32;
-  constexpr std::size_t kLongCopy = 7;
-  std::string output;
-  output.reserve(bytes);
-  ByteReader from{input};
-  while (!from.at_end()) {
-    PROA_TRY(const std::uint8_t control, from.byte());
-    if (control < kLiteralsMax) {
-      PROA_TRY(const ByteView literals, from.raw(std::size_t{control} + 1));
-      output.append(text_of(literals));
-    } else {
-      std::size_t length = control >> 5;
-      if (length == kLongCopy) {
-        PROA_TRY(const std::uint8_t more, from.byte());
-        length += more;
-      }
-      PROA_TRY(const std::uint8_t low, from.byte());
-      const std::size_t distance = (std::size_t{control & 0x1FU} << 8) + low + 1;
-      if (distance > output.size()) return damaged();
-      for (std::size_t i = 0; i < length + 2; ++i)
-        output.push_back(output[output.size() - distance]);
-    }
-    if (output.size() > bytes) return damaged();
+/// Copies `length` bytes from `distance` before `to`. They may include those that it writes.
+void repeat(char* to, std::size_t distance, std::size_t length) {
+  constexpr std::size_t kShortCopy = 16;  // a loop is faster than a call
+  const char* const from = to - distance;
+  if (length <= kShortCopy) {
+    for (std::size_t i = 0; i < length; ++i)
+      to[i] = from[i];
+    return;
   }
-  if (output.size() != bytes) return damaged();
+  for (const char* const end = to + length; to < end;)
+    to = std::copy_n(from, std::min(end - to, to - from), to);
+}
+
+/// Of the format LZF, which copies bytes of the input or earlier ones of the output. Returns the
+/// length of the output. With nullptr it only checks; else `output` has room for that length.
+Result<std::size_t> expand(std::string_view input, char* output) {
+  constexpr std::size_t kLiteralsMax = 32;
+  constexpr std::size_t kLongCopy = 7;
+  std::size_t bytes = 0;
+  std::size_t at = 0;
+  const auto next = [&]() -> std::size_t { return static_cast<std::uint8_t>(input[at++]); };
+  while (at < input.size()) {
+    const std::size_t control = next();
+    if (control < kLiteralsMax) {
+      const std::size_t literals = control + 1;
+      if (input.size() - at < literals) return damaged();
+      if (output != nullptr) input.copy(output + bytes, literals, at);
+      at += literals;
+      bytes += literals;
+      continue;
+    }
+    const bool is_long = (control >> 5) == kLongCopy;
+    if (input.size() - at < (is_long ? 2U : 1U)) return damaged();
+    const std::size_t length = 2 + (control >> 5) + (is_long ? next() : 0);
+    const std::size_t distance = ((control & 0x1FU) << 8) + next() + 1;
+    if (distance > bytes) return damaged();
+    if (output != nullptr) repeat(output + bytes, distance, length);
+    bytes += length;
+  }
+  return bytes;
+}
+
+/// Checks first: the output may be 88 times as long, and no limit counts that of a refused dump.
+Result<std::string> decompress(ByteView input, std::size_t bytes) {
+  PROA_TRY(const std::size_t found, expand(text_of(input), nullptr));
+  if (found != bytes) return damaged();
+  std::string output(bytes, '\0');
+  PROA_TRY(expand(text_of(input), output.data()));
   return output;
 }
 

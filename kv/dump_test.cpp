@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "kv/detail/byte_writer.hpp"
 #include "kv/detail/test_support.hpp"
 #include "proa/base/detail/hex.hpp"
 
@@ -16,6 +17,28 @@ Reply restored_text(std::string_view dump) {
   auto value = restored(view_of(dump));
   if (auto* const refusal = std::get_if<Refusal>(&value)) return *refusal;
   return std::get<SharedBytes>(value);
+}
+
+/// Restores a dump with a right checksum, which says that `compressed` expands to so many bytes.
+Reply expanded(std::string_view compressed, std::size_t bytes) {
+  ByteWriter dump;
+  dump.byte(0);
+  dump.byte(0xC3);
+  for (const std::size_t length : {compressed.size(), bytes}) {
+    dump.byte(static_cast<std::uint8_t>(0x40 | (length >> 8)));
+    dump.byte(static_cast<std::uint8_t>(length));
+  }
+  dump.raw(view_of(compressed));
+  dump.byte(10);
+  dump.byte(0);
+  std::uint64_t crc = 0;
+  for (const std::byte byte : dump.view()) {
+    crc ^= static_cast<std::uint8_t>(byte);
+    for (int bit = 0; bit < 8; ++bit)
+      crc = (crc >> 1) ^ (crc % 2 == 1 ? 0x95AC9329AC4BC9B5U : 0);
+  }
+  dump.fixed64(crc);
+  return restored_text(text_of(dump.view()));
 }
 
 TEST(Dump, OfAValueIsTheseBytes) {
@@ -41,6 +64,34 @@ TEST(Dump, WithAnyChangedByteIsRefused) {
         << at;
     EXPECT_NE(restored_text(dump.substr(0, at)), value("")) << at;
   }
+}
+
+TEST(Dump, ExpandsCopiesOfEveryLengthAlsoIfTheyOverlap) {
+  const std::string letters = "abcdefghijklmnopqrstuvwxyz";
+  for (std::size_t distance = 1; distance <= letters.size(); ++distance) {
+    for (std::size_t length = 3; length <= 264; ++length) {
+      std::string compressed = static_cast<char>(letters.size() - 1) + letters;
+      if (length >= 9) compressed += '\xE0';
+      compressed += static_cast<char>(length >= 9 ? length - 9 : (length - 2) << 5);
+      compressed += static_cast<char>(distance - 1);
+      std::string text = letters;
+      while (text.size() < letters.size() + length)
+        text += text[text.size() - distance];
+      ASSERT_EQ(expanded(compressed, text.size()), value(text)) << distance << " " << length;
+    }
+  }
+}
+
+TEST(Dump, WithWrongCompressedBytesIsRefused) {
+  const Reply bad = Refusal{"ERR Bad data format"};
+  const std::string whole = "\x01xy\x20\x01\xE0\x01\x04";
+  ASSERT_EQ(expanded(whole, 15), value("xyxyxxyxyxxyxyx"));
+  EXPECT_EQ(expanded(whole, 14), bad);
+  EXPECT_EQ(expanded(whole, 16), bad);
+  EXPECT_EQ(expanded("\x01xy\x20\x02", 5), bad);  // copies from before the beginning
+  EXPECT_EQ(expanded("\x01x", 2), bad);
+  for (std::size_t size = 0; size < whole.size(); ++size)
+    EXPECT_EQ(expanded(whole.substr(0, size), 15), bad) << size;
 }
 
 }  // namespace
