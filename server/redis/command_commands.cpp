@@ -257,12 +257,16 @@ void run_command_getkeys(Session& session, Arguments arguments) {
   }
   const std::vector<std::size_t> positions = key_positions(*chosen.command, request.size());
   if (positions.empty()) return out.error("ERR The command has no key arguments");
-  const std::vector<KeySpec> specs = key_specs(*chosen.command);
+  std::vector<std::string> encoded_flags;
+  for (const KeySpec& spec : key_specs(*chosen.command)) {
+    resp::ReplyWriter flags{session.protocol, encoded_flags.emplace_back()};
+    write_simple_set(flags, split(spec.use, " "));
+  }
   out.array(positions.size());
   for (std::size_t i = 0; i < positions.size(); ++i) {
     if (with_flags) out.array(2);
     out.bulk(text_of(request[positions[i]]));
-    if (with_flags) write_simple_set(out, split(specs[std::min(i, specs.size() - 1)].use, " "));
+    if (with_flags) session.reply += encoded_flags[std::min(i, encoded_flags.size() - 1)];
   }
 }
 

@@ -1,7 +1,5 @@
-#include <algorithm>
+#include <map>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "kv/pattern.hpp"
 #include "proa/base/detail/ascii.hpp"
@@ -14,9 +12,11 @@
 namespace proa::server {
 namespace {
 
-using Settings = std::vector<std::pair<std::string, std::string>>;
+using Settings = std::map<std::string, std::string>;
 
 constexpr std::size_t kPatternBytesMax = 64;
+/// For all patterns of a CONFIG GET, which runs on the loop; see kv::matches().
+constexpr std::size_t kMatchStepsMax = std::size_t{1} << 24;
 
 /// The settings of Redis that clients ask for, with the values that describe this server.
 Settings settings(const ServerContext& server) {
@@ -51,14 +51,19 @@ Settings settings(const ServerContext& server) {
 }  // namespace
 
 void run_config_get(Session& session, Arguments arguments) {
-  const Arguments patterns = arguments.subspan(2);
+  Settings others = settings(*session.server);
   Settings found;
-  for (auto& setting : settings(*session.server)) {
-    const bool is_wanted = std::ranges::any_of(patterns, [&](const SharedBytes& pattern) {
-      return pattern.size() <= kPatternBytesMax &&
-             kv::matches(to_lower(text_of(pattern)), setting.first);
-    });
-    if (is_wanted) found.push_back(std::move(setting));
+  std::size_t steps_left = kMatchStepsMax;
+  for (const SharedBytes& argument : arguments.subspan(2)) {
+    if (argument.size() > kPatternBytesMax) continue;
+    const std::string pattern = to_lower(text_of(argument));
+    for (auto next = others.begin(); next != others.end();) {
+      const auto setting = next++;
+      if (kv::matches(pattern, setting->first, steps_left)) found.insert(others.extract(setting));
+    }
+    if (steps_left > 0) continue;
+    return session.writer().error(
+        "ERR CONFIG GET takes too long with these patterns; send fewer, or use CONFIG GET *");
   }
   resp::ReplyWriter out = session.writer();
   out.map(found.size());
@@ -70,9 +75,7 @@ void run_config_get(Session& session, Arguments arguments) {
 
 void run_config_set(Session& session, Arguments arguments) {
   const std::string name = to_lower(shown(arguments[2]));
-  const bool exists = std::ranges::any_of(
-      settings(*session.server), [&](const auto& setting) { return setting.first == name; });
-  if (!exists) {
+  if (!settings(*session.server).contains(name)) {
     return session.writer().error("ERR Unknown option or number of arguments for CONFIG SET - '" +
                                   name + "'");
   }

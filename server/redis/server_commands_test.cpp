@@ -166,6 +166,21 @@ TEST_F(ServerCommands, ConfigRefusesChanges) {
   EXPECT_EQ(ask(later, "CLIENT ID\r\n"), ":2\r\n");
 }
 
+TEST_F(ServerCommands, ConfigGetLimitsTheWorkOfItsPatterns) {
+  start();
+  Client& client = connect();
+  const auto get = [&](const std::string& pattern) {
+    std::string request = "*2004\r\n$6\r\nCONFIG\r\n$3\r\nGET\r\n$4\r\nSAVE\r\n$4\r\ndat*\r\n";
+    for (int i = 0; i < 2000; ++i)
+      request += "$" + std::to_string(pattern.size()) + "\r\n" + pattern + "\r\n";
+    return ask(client, request);
+  };
+  EXPECT_EQ(get("*save*"), "*4\r\n$9\r\ndatabases\r\n$1\r\n1\r\n$4\r\nsave\r\n$0\r\n\r\n");
+  EXPECT_EQ(
+      get("*[" + std::string(60, '0') + "]"),
+      "-ERR CONFIG GET takes too long with these patterns; send fewer, or use CONFIG GET *\r\n");
+}
+
 TEST_F(ServerCommands, CommandLimitsWhatItDescribes) {
   start();
   Client& client = connect();
@@ -194,6 +209,9 @@ TEST_F(ServerCommands, CommandTellsWhatRedisTells) {
   EXPECT_EQ(ask(client, "COMMAND GETKEYS MSET a 1 b 2\r\n"), "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
   EXPECT_EQ(ask(client, "COMMAND GETKEYSANDFLAGS GET a\r\n"),
             "*1\r\n*2\r\n$1\r\na\r\n*2\r\n+RO\r\n+access\r\n");
+  EXPECT_EQ(
+      ask(client, "COMMAND GETKEYSANDFLAGS COPY a b\r\n"),
+      "*2\r\n*2\r\n$1\r\na\r\n*2\r\n+RO\r\n+access\r\n*2\r\n$1\r\nb\r\n*2\r\n+OW\r\n+update\r\n");
   EXPECT_EQ(ask(client, "COMMAND GETKEYS PING a\r\n"), "-ERR The command has no key arguments\r\n");
   EXPECT_EQ(ask(client, "COMMAND GETKEYS NOSUCH a\r\n"), "-ERR Invalid command specified\r\n");
   EXPECT_EQ(ask(client, "COMMAND LIST FILTERBY PATTERN mse*\r\n").substr(4, 10), "$4\r\nmset\r\n");
