@@ -10,6 +10,9 @@ namespace proa::server {
 
 namespace {
 constexpr Duration kIdleCheckPause = std::chrono::milliseconds{100};
+/// The loop reads from at least so many ready clients before each timer; see SocketEvents.
+constexpr std::size_t kReadsPerTimer = 128;
+constexpr Duration kReadPause = std::chrono::milliseconds{1};
 }  // namespace
 
 /// Threads: the loop.
@@ -22,7 +25,7 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     context_->address = streams_->local_address().value;
     context_->started_at = context_->runtime->now();
     context_->saves.last_time = context_->runtime->wall_clock().unix_seconds;
-    end_idle_clients();
+    end_idle_clients(context_->started_at);
     return streams_->listen([weak = weak_from_this()](std::unique_ptr<Stream> stream) {
       if (const auto self = weak.lock()) self->accept(std::move(stream));
     });
@@ -78,8 +81,8 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     if (stopping_ && context_->clients.empty()) report_stopped();
   }
 
-  /// Disconnects clients that have sent nothing for too long, and comes back for the next one.
-  void end_idle_clients() {
+  /// Disconnects the clients that were idle at `read_until`, and comes back for the next one.
+  void end_idle_clients(Instant read_until) {
     const Duration idle_max = context_->options.idle_max;
     if (idle_max <= Duration{}) return;
     const Instant now = context_->runtime->now();
@@ -88,14 +91,24 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
       const bool is_waiting = connection->awaits_answer() || connection->awaits_pause_end();
       if (is_waiting) continue;
       const Instant due = connection->session().active_at + idle_max;
-      if (due <= now) {
+      if (due <= read_until) {
         connection->dismiss();
       } else {
         next = std::min(next, due);
       }
     }
-    idle_timer_ = context_->runtime->start_timer(std::max(next, now + kIdleCheckPause),
-                                                 [this] { end_idle_clients(); });
+    next = std::max(next, now + kIdleCheckPause);
+    idle_timer_ = context_->runtime->start_timer(
+        next, [this, next] { await_reads(next, context_->clients.size() / kReadsPerTimer); });
+  }
+
+  /// Timers pass the sockets of clients. So a request from before `until` may still be unread,
+  /// above all if the process was stopped.
+  void await_reads(Instant until, std::size_t timers) {
+    if (timers == 0) return end_idle_clients(until);
+    idle_timer_ =
+        context_->runtime->start_timer(context_->runtime->now() + kReadPause,
+                                       [this, until, timers] { await_reads(until, timers - 1); });
   }
 
   void report_stopped() {

@@ -52,6 +52,8 @@ class HandRuntime : public Runtime, private Executor {
     }
     now_ = until;
   }
+  /// Moves the time forward and runs nothing, as if the process were busy or stopped.
+  void skip(Duration by) { now_ = now_ + by; }
   std::size_t timers() const { return timers_.size(); }
   /// The tasks that were posted never run, as if they stood at the end of a long queue.
   void drop_posted() { tasks_.clear(); }
