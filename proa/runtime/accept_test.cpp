@@ -70,8 +70,8 @@ TEST(TcpListening, AcceptsManyConnectionsInOneTurn) {
   runtime->run_on_loop(stop);
 }
 
-TEST(TcpListening, AnotherPortDoesNotWaitBehindOneOfLowPriority) {
-  constexpr std::size_t kClients = detail::SocketEvents::kEventsMax + 50;
+TEST(TcpListening, OtherPortsAndTimersDoNotWaitBehindAPortOfLowPriority) {
+  constexpr std::size_t kClients = 2 * detail::SocketEvents::kEventsMax + 10;
   const auto runtime = make_runtime().value();
   const auto for_clients = tcp_stream_layer(runtime, {.low_priority = true}).value();
   const auto for_servers = tcp_stream_layer(runtime, {}).value();
@@ -82,13 +82,17 @@ TEST(TcpListening, AnotherPortDoesNotWaitBehindOneOfLowPriority) {
   std::vector<std::unique_ptr<Stream>> streams;  // the clients, then a server
   std::size_t called = 0;
   std::promise<std::size_t> called_before_server;
+  std::promise<std::size_t> called_before_timer;
   const auto accepted = [&](std::unique_ptr<Stream> stream) {
     streams.push_back(std::move(stream));
     if (streams.size() < kClients) return connect(*for_clients);
     if (streams.size() == kClients) return connect(*for_servers);
     for (std::size_t client = 0; client < kClients; ++client)
       streams[client]->when_writable([&] { ++called; });
-    streams.back()->when_writable([&] { called_before_server.set_value(called); });
+    streams.back()->when_writable([&] {
+      called_before_server.set_value(called);
+      runtime->start_timer(Instant{}, [&] { called_before_timer.set_value(called); });
+    });
   };
   Fn<void()> listen = [&] {
     EXPECT_TRUE(for_clients->listen(accepted));
@@ -97,6 +101,7 @@ TEST(TcpListening, AnotherPortDoesNotWaitBehindOneOfLowPriority) {
   };
   runtime->run_on_loop(listen);
   EXPECT_LE(called_before_server.get_future().get(), detail::SocketEvents::kEventsMax);
+  EXPECT_LT(called_before_timer.get_future().get(), kClients);
   Fn<void()> stop = [&] { streams.clear(); };
   runtime->run_on_loop(stop);
 }

@@ -125,7 +125,7 @@ void ThreadRuntime::turn() {
   const std::size_t found = check ? sockets().check() : 0;
   if (wait || check) checked_at_ = before;
   Turn::Sockets done{.handlers = handlers + found};
-  if (found < SocketEvents::kEventsMax) done.drained_at = before;
+  if (!check || sockets().is_drained()) done.drained_at = before;
   turn_.run(done);
   turns_->end();
   busy_ += now() - begun;

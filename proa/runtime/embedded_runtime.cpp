@@ -100,7 +100,7 @@ class EmbeddedRuntime final : public LoopRuntime {
     const Instant before = now();
     const std::size_t handlers = sockets().check();
     Turn::Sockets done{.handlers = handlers};
-    if (handlers < SocketEvents::kEventsMax) done.drained_at = before;
+    if (sockets().is_drained()) done.drained_at = before;
     turn_.run(done);
     turns_->end();
     if (turn_.must_go_on()) return schedule_turn();

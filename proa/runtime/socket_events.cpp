@@ -124,8 +124,9 @@ void SocketEvents::find(int timeout_ms) {
 }
 
 /// Asks poll(), because epoll has one queue for all ready sockets. A second epoll would cost time
-/// also while that queue is short. If poll() fails or finds too many, epoll reports them later.
-void SocketEvents::find_of_normal_priority() {
+/// also while that queue is short. False: poll() failed or found too many; epoll reports them
+/// later.
+bool SocketEvents::find_of_normal_priority() {
   static_assert(POLLIN == EPOLLIN && POLLOUT == EPOLLOUT && (POLLERR | POLLHUP) == kEnded);
   std::vector<pollfd> files;
   files.reserve(of_normal_priority_.size());
@@ -133,19 +134,21 @@ void SocketEvents::find_of_normal_priority() {
     const int events = (socket->readable_ ? POLLIN : 0) | (socket->writable_ ? POLLOUT : 0);
     files.push_back({.fd = socket->get(), .events = static_cast<short>(events), .revents = 0});
   }
-  if (::poll(files.data(), files.size(), 0) <= 0) return;
+  if (::poll(files.data(), files.size(), 0) < 0) return false;
   auto file = files.begin();
   for (WatchedSocket* const socket : of_normal_priority_) {
     const auto events = static_cast<std::uint32_t>((file++)->revents);
     if (events != 0 && ready_count_ < kEventsMax)
       ready_[ready_count_++] = {.events = events, .data = {.ptr = socket}};
   }
+  return ready_count_ < kEventsMax;
 }
 
 std::size_t SocketEvents::handle() {
   const std::size_t events = call_ready();
-  if (events == kEventsMax && of_normal_priority_.size() < sockets_) {
-    find_of_normal_priority();
+  is_drained_ = events < kEventsMax;
+  if (!is_drained_ && of_normal_priority_.size() < sockets_) {
+    is_drained_ = find_of_normal_priority();
     call_ready();
   }
   return events;

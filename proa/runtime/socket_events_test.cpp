@@ -124,12 +124,14 @@ TEST_F(BehindManyClients, AnotherSocketIsCalledAtOnceIfItIsReady) {
   EXPECT_EQ(events_->check(), SocketEvents::kEventsMax);
   EXPECT_THAT(called, testing::UnorderedElementsAre('r', 'w', 'e'));
   EXPECT_EQ(calls_, kEventsMax);
+  EXPECT_TRUE(events_->is_drained());
 }
 
 TEST_F(BehindManyClients, ManyOtherSocketsTakeSeveralChecks) {
   add_ready(kEventsMax + 1);
   (void)events_->check();
   EXPECT_EQ(calls_, 2 * kEventsMax);
+  EXPECT_FALSE(events_->is_drained());
   (void)events_->check();
   EXPECT_EQ(calls_, 2 * kEventsMax + 2);
 }

@@ -21,8 +21,8 @@ struct TcpOptions {
   /// A turn of a busy loop lasts milliseconds, so a port for many clients needs more. TLS and
   /// SplitStreams close the oldest of 64 connections whose first bytes they have not handled.
   std::size_t accepts_per_turn_max = 1;
-  /// For a port with thousands of clients. The other sockets of the runtime, such as those of
-  /// Raft, then do not wait until the loop has read from all these clients.
+  /// For a port with thousands of clients. The timers and other sockets of the runtime, such as
+  /// those of Raft, then do not wait until the loop has read from all these clients.
   bool low_priority = false;
 };
 

@@ -64,6 +64,8 @@ class SocketEvents {
     find(0);
     return handle();
   }
+  /// The last handle() has called all ready sockets of normal priority.
+  bool is_drained() const { return is_drained_; }
 
   /// Ends a wait at `due`, unless it ends earlier for another timer.
   void set_timer(Instant due);
@@ -79,7 +81,7 @@ class SocketEvents {
   friend class WatchedSocket;
 
   void find(int timeout_ms);
-  void find_of_normal_priority();
+  bool find_of_normal_priority();
   std::size_t call_ready();
   void call(epoll_event& event);
   [[nodiscard]] bool add(WatchedSocket& socket);
@@ -95,6 +97,7 @@ class SocketEvents {
   Fn<void()> used_ = {};
   std::array<epoll_event, kEventsMax> ready_ = {};
   std::size_t ready_count_ = 0;  ///< of `ready_`, until they are handled
+  bool is_drained_ = true;
 };
 
 }  // namespace proa::detail

@@ -24,7 +24,7 @@ class Turn {
   void at_turn_end(Fn<void()> task) { next_.turn_end.push_back(std::move(task)); }
 
   /// How many socket handlers ran. `drained_at`: the time of the last check, if it found all
-  /// sockets without input; nothing if a socket may have more.
+  /// sockets without input; nothing if a socket of normal priority may have more.
   struct Sockets {
     std::size_t handlers = 0;
     std::optional<Instant> drained_at = {};
