@@ -49,6 +49,8 @@ def all_bursts(clients: int, many_clients: int) -> list[Burst]:
         Burst("`MGET` of 5,000 keys", clients, request("MGET", *range(5000))),
         Burst("`SET` of 1 MiB", clients, request("SET", "large", "x" * 2**20)),
         Burst("4 `COMMAND`s", clients, 4 * request("COMMAND")),
+        Burst("a transaction of 20 `COMMAND`s and `SET`", clients // 2,
+              request("MULTI") + 20 * request("COMMAND") + write + request("EXEC")),
         Burst("40 `GET`s", many_clients, 40 * read),
         Burst("120 inline `GET`s", many_clients, 120 * b"GET k\r\n"),
         Burst("30 `SET`s", many_clients, 30 * write),

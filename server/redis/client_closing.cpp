@@ -34,11 +34,21 @@ void ClientConnection::finish() {
 void ClientConnection::dismiss() {
   if (std::exchange(is_dismissed_, true)) return;
   finish();
+  if_open_after(kAnswerLimit, [this] { end(); });
+}
+
+/// `task` also waits in FlushQueue, because the timers of thousands of clients may be due together.
+void ClientConnection::if_open_after(Duration time, Fn<void()> task) {
   Runtime& runtime = *session_.server->runtime;
-  runtime.start_timer(runtime.now() + kAnswerLimit, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (self != nullptr && self->stream_.is_open()) self->end();
-  });
+  auto enqueue = [weak = weak_from_this(), task = std::move(task)]() mutable {
+    const auto waiting = weak.lock();
+    if (waiting == nullptr) return;
+    waiting->session_.server->flushes->add([weak, task = std::move(task)]() mutable {
+      const auto self = weak.lock();
+      if (self != nullptr && self->stream_.is_open()) task();
+    });
+  };
+  runtime.start_timer(runtime.now() + time, std::move(enqueue));
 }
 
 void ClientConnection::refuse(std::string_view error) {
@@ -62,8 +72,7 @@ bool ClientConnection::discard_input() {
 
 /// `written_at`: when the stream took the last reply.
 void ClientConnection::end_once_delivered(Instant written_at) {
-  Runtime& runtime = *session_.server->runtime;
-  const Instant now = runtime.now();
+  const Instant now = session_.server->runtime->now();
   const Duration waited = now - written_at;
   const bool sends = discard_input() || now < sends_until_;
   // No input follows QUIT, and a client may delay its acknowledgement by 40 ms.
@@ -73,10 +82,7 @@ void ClientConnection::end_once_delivered(Instant written_at) {
       ((sends && waited < kSendingLimit) || stream_->unacknowledged_bytes() > 0);
   if (!may_lose_replies || waited >= kAnswerLimit) return end();
   const Duration pause = std::clamp(waited / 4, kCheckPauseMin, kCheckPauseMax);
-  runtime.start_timer(now + pause, [weak = weak_from_this(), written_at] {
-    const auto self = weak.lock();
-    if (self != nullptr && self->stream_.is_open()) self->end_once_delivered(written_at);
-  });
+  if_open_after(pause, [this, written_at] { end_once_delivered(written_at); });
 }
 
 void ClientConnection::close() {

@@ -183,6 +183,21 @@ TEST_F(ClientCommands, AnswerAsRedis) {
   EXPECT_THAT(ask(client, "CLIENT HELP\r\n"), HasSubstr("+KILL\r\n+    "));
 }
 
+TEST_F(ClientCommands, UnreadRepliesToLocalCommandsOfATransactionCountAsMemory) {
+  start({.unsent_bytes_max = 1000, .memory_max = 500'000});
+  Client& client = connect();
+  client.reads = false;
+  std::string request = "MULTI\r\n";
+  for (int i = 0; i < 50; ++i)
+    request += "COMMAND\r\n";
+  ask(client, request + "EXEC\r\n");
+  Client& other = connect();
+  EXPECT_THAT(ask(other, "SET k 1\r\n"), HasSubstr("-OOM"));
+  ask(other, "CLIENT KILL ID 1\r\n");
+  run_for(11s);
+  EXPECT_EQ(ask(other, "SET k 1\r\n"), "+OK\r\n");
+}
+
 TEST_F(ClientCommands, IdleClientsAreDisconnected) {
   start({.idle_max = 10s});
   Client& idle = connect();

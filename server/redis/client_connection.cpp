@@ -396,9 +396,9 @@ void ClientConnection::on_reply(std::uint64_t number, Route route, Result<kv::Re
   if (route == Route::logged_read) answer = reply_to_query(std::move(answer));
   if (std::holds_alternative<kv::Refusal>(answer)) ++session_.server->counters.error_replies;
   ExpectedReply& expected = replies_.at(number);
-  replies_.count(expected, answer);
+  if (!expected.shares_values) replies_.count(expected, kv::encoded_bytes(answer));
   if (expected.transaction != nullptr) {
-    reply_to_transaction(expected, answer);
+    reply_to_transaction(number, std::move(answer), true);
   } else {
     expected.reply = std::move(answer);
   }

@@ -98,7 +98,10 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool control_transaction(TransactionControl command, Arguments arguments);
   bool execute_transaction();
   void end_transaction();
-  void reply_to_transaction(ExpectedReply& expected, kv::Reply& reply);
+  void reply_to_transaction(std::uint64_t number, kv::Reply reply, bool from_log);
+  struct Completing;
+  void complete(Completing rest);
+  void complete_later(Completing rest);
   std::string run_queued(const QueuedCommand& queued);
   void watch(Arguments arguments);
   void refuse_watch(std::string_view error);
@@ -122,6 +125,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   // In client_long_work.cpp.
   static constexpr std::size_t kLongReplyBytes = std::size_t{32} << 10;
   bool may_begin(bool ClientConnection::* waits, void (ClientConnection::*resume)());
+  static bool is_long(const Transaction& transaction);
   bool may_receive();
   bool may_handle(const CommandSpec* command);
   bool may_send();
@@ -135,6 +139,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void warn_if_silent_since(Instant active_at);
 
   // In client_closing.cpp.
+  void if_open_after(Duration time, Fn<void()> task);
   bool discard_input();
   void end_once_delivered(Instant written_at);
   void log_end(const Error& error) const;

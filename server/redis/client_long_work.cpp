@@ -12,6 +12,8 @@ namespace proa::server {
 namespace {
 /// Of one request, or of several in a row.
 constexpr std::size_t kLongRequestBytes = std::size_t{1} << 10;
+/// Commands without keys in a transaction. One commit may answer thousands of transactions.
+constexpr std::size_t kFewLocalCommands = 2;
 
 /// These look at all commands, settings or clients, however short the request is.
 bool may_be_slow(const CommandSpec& command) {
@@ -39,6 +41,16 @@ bool ClientConnection::may_begin(bool ClientConnection::* waits,
   return false;
 }
 
+bool ClientConnection::is_long(const Transaction& transaction) {
+  if (transaction.bytes >= kLongRequestBytes) return true;
+  std::size_t local = 0;
+  for (const QueuedCommand& queued : transaction.commands) {
+    if (std::holds_alternative<DataCommand>(queued.command->run)) continue;
+    if (++local > kFewLocalCommands || may_be_slow(*queued.command)) return true;
+  }
+  return false;
+}
+
 bool ClientConnection::may_receive() {
   return !receives_much_ ||
          may_begin(&ClientConnection::waits_to_receive_, &ClientConnection::on_readable);
@@ -55,9 +67,7 @@ bool ClientConnection::may_handle(const CommandSpec* command) {
   bool is_slow = command != nullptr && may_be_slow(*command);
   if (session_.transaction && command != nullptr && command->name == "exec") {
     step_bytes_ += session_.transaction->bytes + session_.watched_bytes;
-    is_slow = std::ranges::any_of(session_.transaction->commands, [](const QueuedCommand& queued) {
-      return may_be_slow(*queued.command);
-    });
+    is_slow = is_long(*session_.transaction);
   }
   if (!is_slow && step_bytes_ < kLongRequestBytes) return true;
   step_bytes_ = 0;

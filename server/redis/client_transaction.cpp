@@ -19,8 +19,20 @@ struct ClientConnection::Watching {
   ReplyDone done = {};
 };
 
+/// A transaction whose commands on keys are answered, until the others have run.
+struct ClientConnection::Completing {
+  std::uint64_t number = 0;  ///< of its reply
+  std::vector<QueuedCommand> commands = {};
+  TransactionReplies replies = {};  ///< one for each command
+  std::size_t next = 0;             ///< of the commands
+  std::size_t encoded_bytes = 0;
+};
+
 namespace {
 
+/// The first step of complete() may take so many times long_work_max. So no other client comes
+/// between a few commands, such as INFO and CONFIG RESETSTAT.
+constexpr int kFirstStepFactor = 4;
 /// Raft takes no larger entry. A compressed dump may be 88 times as short as its value.
 constexpr std::size_t kRestoredBytesMax = std::size_t{64} << 20;
 /// WATCH needs a read for each key. A million of them at once would keep the loop for a second.
@@ -158,15 +170,14 @@ bool ClientConnection::execute_transaction() {
   if (needs_log) {
     add_write(entry, Route::write, std::move(expected));
   } else {
-    kv::Reply none = kv::Replies{};
-    reply_to_transaction(expected, none);
-    replies_.add(std::move(expected));
+    reply_to_transaction(replies_.add(std::move(expected)), kv::Replies{}, false);
   }
   return true;
 }
 
 /// Nil: a watched key has changed.
-void ClientConnection::reply_to_transaction(ExpectedReply& expected, kv::Reply& reply) {
+void ClientConnection::reply_to_transaction(std::uint64_t number, kv::Reply reply, bool from_log) {
+  ExpectedReply& expected = replies_.at(number);
   if (std::holds_alternative<kv::Nil>(reply)) {
     resp::ReplyWriter{expected.protocol, expected.reply.emplace<std::string>()}.nil_array();
     return;
@@ -179,22 +190,46 @@ void ClientConnection::reply_to_transaction(ExpectedReply& expected, kv::Reply& 
     expected.reply = std::move(reply);
     return;
   }
-  TransactionReplies all;
-  std::size_t bytes = 0;
+  // Without the log, this is still the step in which EXEC was handled.
+  const bool waits = from_log && is_long(*transaction) && !session_.server->long_work->may_begin();
+  Completing rest{.number = number, .commands = std::move(transaction->commands)};
   auto next = replies->all.begin();
-  for (QueuedCommand& queued : transaction->commands) {
-    if (is_step(queued)) {
-      all.emplace_back(std::move(*next++));
-      continue;
-    }
-    const bool is_full = bytes >= session_.server->options.bytes_in_flight_max;
+  for (const QueuedCommand& queued : rest.commands)
+    is_step(queued) ? rest.replies.emplace_back(std::move(*next++)) : rest.replies.emplace_back();
+  ++in_flight(Route::server);
+  waits ? complete_later(std::move(rest)) : complete(std::move(rest));
+}
+
+void ClientConnection::complete(Completing rest) {
+  const ServerContext& server = *session_.server;
+  const bool is_first_step = rest.next == 0;
+  const Instant end = server.runtime->now() + kFirstStepFactor * server.options.long_work_max;
+  ExpectedReply& expected = replies_.at(rest.number);
+  for (bool has_time = true; rest.next < rest.commands.size(); ++rest.next) {
+    QueuedCommand& queued = rest.commands[rest.next];
+    if (is_step(queued)) continue;
+    if (!is_first_step) has_time = server.long_work->may_begin();
+    if (!has_time) return complete_later(std::move(rest));
+    const bool is_full = rest.encoded_bytes >= server.options.bytes_in_flight_max;
     if (is_full) queued.refusal = "ERR not executed: the replies of the transaction are too large";
     std::string encoded = run_queued(queued);
-    bytes += encoded.size();
-    all.emplace_back(std::move(encoded));
+    rest.encoded_bytes += encoded.size();
+    replies_.count(expected, encoded.size());
+    rest.replies[rest.next] = std::move(encoded);
+    has_time = server.runtime->now() < end;
   }
-  expected.reply = std::move(all);
+  --in_flight(Route::server);
+  expected.reply = std::move(rest.replies);
   if (session_.quits) finish();
+}
+
+void ClientConnection::complete_later(Completing rest) {
+  session_.server->long_work->wait([weak = weak_from_this(), rest = std::move(rest)]() mutable {
+    const auto self = weak.lock();
+    if (self == nullptr || !self->stream_.is_open()) return;
+    self->complete(std::move(rest));
+    self->flush_later();
+  });
 }
 
 /// Runs a command that needs no keys, and returns its encoded reply.

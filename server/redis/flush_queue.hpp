@@ -20,7 +20,8 @@ class FlushQueue : public std::enable_shared_from_this<FlushQueue> {
 
   explicit FlushQueue(std::shared_ptr<Runtime> runtime) : runtime_(std::move(runtime)) {}
 
-  /// `flush` runs at the end of a turn, after those before it. A connection adds one at a time.
+  /// `flush` runs at the end of a turn, after those before it. A connection adds one at a time, and
+  /// one for each of its two timers while it closes.
   void add(Fn<void()> flush);
 
  private:

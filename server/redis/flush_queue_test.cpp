@@ -41,6 +41,18 @@ TEST_F(ManyClients, AreDisconnectedInSeveralTurns) {
   EXPECT_EQ(sum(is_closed), kClients - 1);
 }
 
+TEST_F(ManyClients, AreDisconnectedInSeveralTurnsIfTheyDoNotRead) {
+  start(kClients);
+  all_send("PING\r\n");
+  runtime.settle();
+  send(0, "CLIENT KILL TYPE normal\r\n");
+  runtime.settle();
+  ASSERT_EQ(sum(is_closed), 0U);
+  runtime.skip(10s);
+  EXPECT_EQ(most_in_a_turn([&] { return sum(is_closed); }), kPerTurnMax);
+  EXPECT_EQ(sum(is_closed), kClients - 1);
+}
+
 TEST_F(ManyClients, DoNotKeepThePlaceOfOneThatHasDisconnected) {
   start(kClients, {.clients_max = kClients});
   for (std::size_t client = 1; client < kClients; ++client)
@@ -68,13 +80,23 @@ TEST_F(ManyClients, GetTheirRepliesAtAStop) {
 
 TEST_F(ManyClients, AreNotIdleWhileTheirRepliesWaitForATurn) {
   // It runs just before the server looks for idle clients.
-  runtime.start_timer(runtime.now() + 10s, [&] { replica->answer_all(); });
+  runtime.start_timer(runtime.now() + 10s + 8ms, [&] { replica->answer_all(); });
   start(kClients, {.idle_max = 10s});
   all_send("INCR n\r\n");
   runtime.advance(11s);
   all_send("INCR n\r\n");
   runtime.settle();
   EXPECT_EQ(replica->writes.size(), kClients);
+}
+
+TEST_F(ManyClients, AreNotIdleUntilAServerThatWasStoppedHasReadTheirRequests) {
+  start(kClients, {.idle_max = 10s});
+  runtime.skip(11s);
+  runtime.advance(7ms);  // a real loop has read from all of them after so many timers
+  send(0, "PING\r\n");
+  runtime.advance(1s);
+  EXPECT_EQ(received(0), "+PONG\r\n");
+  EXPECT_TRUE(network.wires[1]->reply.closed);
 }
 
 }  // namespace

@@ -12,6 +12,12 @@ bool LongWork::may_begin() {
   return true;
 }
 
+void LongWork::wait(Fn<void()> resume) {
+  if (!deadline_) start_clock();
+  deadline_ = Instant{};
+  waiting_.push_back(std::move(resume));
+}
+
 /// Returns when the time of this turn ends.
 Instant LongWork::start_clock() {
   runtime_->at_turn_end([weak = weak_from_this()] {

@@ -25,8 +25,9 @@ class LongWork : public std::enable_shared_from_this<LongWork> {
 
   /// Whether a connection may begin a step of long work now.
   bool may_begin();
-  /// After a refusal: `resume` runs later, and its first call of may_begin() returns true.
-  void wait(Fn<void()> resume) { waiting_.push_back(std::move(resume)); }
+  /// Ends the time of this turn, or the share of a resumed connection. `resume` runs later, and its
+  /// first call of may_begin() returns true.
+  void wait(Fn<void()> resume);
 
  private:
   Instant start_clock();

@@ -1,5 +1,6 @@
 #include "server/redis/long_work.hpp"
 
+#include <set>
 #include <string>
 
 #include "proa/transport/detail/hand_driven.hpp"
@@ -11,23 +12,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Its time passes within a turn.
-struct WorkingRuntime : hand::HandRuntime {
-  Instant now() const override { return HandRuntime::now() + worked; }
-  Duration worked = {};
-};
-
 struct LongWorkTest : ::testing::Test {
   /// A connection with `steps` that each take half a turn.
   void work(char name, int steps) {
     for (; steps > 0 && all->may_begin(); --steps) {
       done += name;
-      runtime->worked += 1ms;
+      runtime->skip(1ms);
     }
     if (steps > 0) all->wait([this, name, steps] { work(name, steps); });
   }
 
-  std::shared_ptr<WorkingRuntime> runtime = std::make_shared<WorkingRuntime>();
+  std::shared_ptr<hand::HandRuntime> runtime = std::make_shared<hand::HandRuntime>();
   std::shared_ptr<LongWork> all = std::make_shared<LongWork>(runtime, 2ms);
   std::string done;
 };
@@ -44,7 +39,7 @@ TEST_F(LongWorkTest, GoesOnInLaterTurnsWithAShareForEachConnection) {
 TEST_F(LongWorkTest, DoesNotCountTheTimeOfEarlierTurns) {
   work('a', 1);
   runtime->settle();
-  runtime->worked += 1s;
+  runtime->skip(1s);
   work('b', 2);
   EXPECT_EQ(done, "abb");
 }
@@ -90,6 +85,78 @@ TEST_F(ManyBusyClients, SubmitLargeOrSlowTransactionsInTurns) {
     EXPECT_EQ(replica->writes.size(), kClients);
     answer_all();
   }
+}
+
+TEST_F(ManyBusyClients, CompleteTheSlowTransactionsOfOneCommitInTurns) {
+  std::size_t done = 0;
+  replica->on_status = [&] { ++done; };
+  for (const std::string local : {"INFO\r\n", "ROLE\r\nPING\r\nPING\r\n"}) {
+    all_send("MULTI\r\nINCR n\r\n" + local + "EXEC\r\n");
+    runtime.settle();
+    replica->answer_all();
+    EXPECT_EQ(done, 1U);
+    EXPECT_EQ(most_in_a_turn([&] { return done; }), 1U);
+    EXPECT_EQ(std::exchange(done, 0), kClients);
+  }
+}
+
+TEST_F(ManyBusyClients, MayHaveSeveralInterruptedTransactionsWithRefusedCommands) {
+  send(0, repeated("MULTI\r\nSET k 1\r\nSET k 1 x\r\nSET k 1 x\r\nEXEC\r\nGET k\r\n", 3));
+  answer_all();
+  EXPECT_EQ(received(0), repeated("+OK\r\n" + repeated("+QUEUED\r\n", 3) + "*3\r\n+OK\r\n" +
+                                      repeated("-ERR syntax error\r\n", 2) + bulk("1"),
+                                  3));
+}
+
+TEST_F(ManyBusyClients, RunNoMoreOfATransactionOnceTheyAreClosed) {
+  std::size_t done = 0;
+  replica->on_status = [&] {
+    ++done;
+    runtime.skip(1s);
+  };
+  send(0, "MULTI\r\n" + repeated("ROLE\r\n", 50) + "EXEC\r\n");
+  send(1, "CLIENT KILL ID 1\r\n");
+  runtime.settle();
+  EXPECT_TRUE(network.wires[0]->reply.closed);
+  EXPECT_LT(done, 20U);
+}
+
+TEST_F(ManyBusyClients, GetTheRepliesOfAnInterruptedTransactionBeforeTheNextRequestRuns) {
+  send(0,
+       "MULTI\r\nECHO a\r\nINCR n\r\nINCRBY n x\r\nCLIENT SETNAME b\r\nINCR n\r\nEXEC\r\nCLIENT "
+       "GETNAME\r\n");
+  send(1, "MULTI\r\nECHO a\r\nCLIENT SETNAME b\r\nEXEC\r\nCLIENT GETNAME\r\n");
+  network.wires[1]->request.closed = true;
+  answer_all();
+  EXPECT_THAT(
+      received(0),
+      ::testing::EndsWith("*5\r\n" + bulk("a") +
+                          ":1\r\n-ERR value is not an integer or out of range\r\n+OK\r\n:2\r\n" +
+                          bulk("b")));
+  EXPECT_THAT(received(1), ::testing::EndsWith("*2\r\n" + bulk("a") + "+OK\r\n" + bulk("b")));
+}
+
+TEST_F(ManyBusyClients, CompleteAnInterruptedTransactionAtAStop) {
+  send(0, "MULTI\r\n" + repeated("PING\r\n", 50) + "EXEC\r\n");
+  bool stopped = false;
+  in_turns(1, [&] { server->stop([&] { stopped = true; }); });
+  runtime.advance(11s);  // the client does not read
+  EXPECT_TRUE(stopped);
+  EXPECT_THAT(received(0), ::testing::EndsWith("*50\r\n" + repeated("+PONG\r\n", 50)));
+}
+
+TEST_F(ManyClients, RunTheLocalCommandsOfATransactionFor20MsAndThenInTurns) {
+  start(1);
+  std::size_t done = 0;
+  replica->on_status = [&] {
+    ++done;
+    runtime.skip(1ms);
+  };
+  send(0, "MULTI\r\n" + repeated("ROLE\r\n", 33) + "EXEC\r\n");
+  std::set<std::size_t> done_after_turns;
+  in_turns(10, [&] { done_after_turns.insert(done); });
+  runtime.settle();
+  EXPECT_THAT(done_after_turns, ::testing::ElementsAre(20, 25, 30, 33));
 }
 
 TEST_F(ManyBusyClients, ReceiveLargeRequestsInTurns) {

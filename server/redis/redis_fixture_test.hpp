@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <any>
+#include <functional>
 #include <string>
 
 #include "kv/store.hpp"
@@ -37,7 +38,10 @@ class FakeReplica final : public Replica {
     for (Read& one : batch)
       reads.push_back(std::move(one));
   }
-  ReplicaStatus status() const override { return now; }
+  ReplicaStatus status() const override {
+    on_status();
+    return now;
+  }
   std::uint64_t stored_bytes() const override { return bytes.value_or(store.bytes()); }
   void snapshot(Fn<void(Result<void>)> done) override { snapshots.push_back(std::move(done)); }
 
@@ -69,6 +73,7 @@ class FakeReplica final : public Replica {
   std::optional<std::uint64_t> bytes = {};  ///< instead of those of the store
   std::vector<std::size_t> write_batches = {};
   std::vector<std::size_t> read_batches = {};
+  std::function<void()> on_status = [] {};
   ReplicaStatus now = {.self = {"n1"}, .role = Role::leader, .servers = 3, .voters = 3};
 };
 

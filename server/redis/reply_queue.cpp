@@ -77,10 +77,9 @@ ExpectedReply& ReplyQueue::at(std::uint64_t number) {
   return replies_[static_cast<std::size_t>(number - first_)];
 }
 
-void ReplyQueue::count(ExpectedReply& expected, const kv::Reply& reply) {
-  if (expected.shares_values) return;
-  expected.reply_bytes = kv::encoded_bytes(reply);
-  reply_bytes_ += expected.reply_bytes;
+void ReplyQueue::count(ExpectedReply& expected, std::size_t bytes) {
+  expected.reply_bytes += bytes;
+  reply_bytes_ += bytes;
 }
 
 bool ReplyQueue::is_next_known() const {

@@ -42,8 +42,8 @@ class ReplyQueue {
   /// Returns the number of the reply.
   std::uint64_t add(ExpectedReply expected);
   ExpectedReply& at(std::uint64_t number);
-  /// Adds the reply to reply_bytes() until `expected` leaves the queue.
-  void count(ExpectedReply& expected, const kv::Reply& reply);
+  /// Adds the bytes to reply_bytes() until `expected` leaves the queue.
+  void count(ExpectedReply& expected, std::size_t bytes);
   /// Moves known replies to the outbox until it counts `bytes_max`, also in the middle of an array.
   /// The other values stay shared with the store.
   void move_to(Outbox& outbox, std::size_t bytes_max);
