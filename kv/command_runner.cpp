@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kv/decimal.hpp"
+#include "kv/detail/prefetcher.hpp"
 #include "kv/detail/table_reader.hpp"
 #include "kv/integer.hpp"
 #include "kv/limits.hpp"
@@ -58,8 +59,10 @@ Reply CommandRunner::run_transaction(const TransactionCommand& command) {
   if (!may_run) return Nil{};
   Replies replies;
   replies.all.reserve(command.steps.size());
-  for (const Step& step : command.steps)
+  for (Prefetcher prefetcher{table_}; const Step& step : command.steps) {
+    prefetcher.before_part(command.steps, step);
     replies.all.push_back(std::visit(*this, step));
+  }
   return replies;
 }
 
@@ -95,7 +98,8 @@ StepReply CommandRunner::operator()(const DeleteCommand& command) {
     if (old != nullptr) old_value = old->value;
   }
   std::int64_t erased = 0;
-  for (const ByteView key : command.keys) {
+  for (Prefetcher prefetcher{table_}; const ByteView& key : command.keys) {
+    prefetcher.before_part(command.keys, key);
     const Item* const old = find(key).item;
     if (old == nullptr || !is_met(command.when, old, command.compare)) continue;
     table_.erase(key);
@@ -127,13 +131,17 @@ StepReply CommandRunner::operator()(const AppendCommand& command) {
 }
 
 StepReply CommandRunner::operator()(const SetManyCommand& command) {
+  Prefetcher prefetcher{table_};
   const bool sets =
-      !command.only_if_all_missing || std::ranges::all_of(command.pairs, [this](const auto& pair) {
+      !command.only_if_all_missing || std::ranges::all_of(command.pairs, [&](const auto& pair) {
+        prefetcher.before_part(command.pairs, pair);
         return find(pair.first).item == nullptr;
       });
   if (!sets) return std::int64_t{0};
-  for (const auto& [key, value] : command.pairs)
-    put(key, SharedBytes::copy_of(value));
+  for (const auto& pair : command.pairs) {
+    prefetcher.before_part(command.pairs, pair);
+    put(pair.first, SharedBytes::copy_of(pair.second));
+  }
   return command.only_if_all_missing ? StepReply{std::int64_t{1}} : StepReply{Ok{}};
 }
 

@@ -8,35 +8,42 @@ namespace {
 void prefetch(ByteView memory) {
   constexpr std::size_t kCacheLineBytes = 64;
   for (std::size_t at = 0; at < memory.size(); at += kCacheLineBytes)
-    __builtin_prefetch(&memory[at]);
-  __builtin_prefetch(&memory.back());
+    prefetch_line(&memory[at]);
+  prefetch_line(&memory.back());
 }
 
 }  // namespace
 
-void Prefetcher::add_key(ByteView key) {
+void Prefetcher::add(ByteView key) {
   if (!takes_keys()) return;
   lookups_.reserve(kRequests);
   const KeyView wanted{key};
   const Shard* const shard = table_.shards()[Table::shard_of(wanted)].get();
-  __builtin_prefetch(shard);
+  prefetch_line(shard);
   lookups_.push_back({.key = wanted, .shard = shard});
+}
+
+void Prefetcher::add_if_few(const auto& parts) {
+  if (parts.size() > kFewParts) return;
+  for (const auto& part : parts)
+    add(part);
 }
 
 void Prefetcher::add_keys_of(const auto& request) {
   if (!takes_keys()) return;
   if constexpr (requires { request.key; }) {
-    add_key(request.key);
+    add(request.key);
   } else if constexpr (requires { request.keys; }) {
-    for (const ByteView key : request.keys)
-      add_key(key);
+    add_if_few(request.keys);
   } else if constexpr (requires { request.pairs; }) {
-    for (const auto& [key, value] : request.pairs)
-      add_key(key);
+    add_if_few(request.pairs);
   } else if constexpr (requires { request.steps; }) {
-    for (const Step& step : request.steps)
-      std::visit([this](const auto& one) { this->add_keys_of(one); }, step);
+    add_if_few(request.steps);
   }
+}
+
+void Prefetcher::add(const Step& step) {
+  std::visit([this](const auto& one) { this->add_keys_of(one); }, step);
 }
 
 void Prefetcher::add(const Command& command) {

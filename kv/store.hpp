@@ -50,12 +50,7 @@ class Store final : public Fsm {
     template <class Request, class QueryOf = std::identity>
     void prefetch(const std::vector<Request>& all, std::size_t position,
                   QueryOf query_of = {}) const {
-      if (position % Prefetcher::kRequests != 0) return;
-      Prefetcher prefetcher{state_.table};
-      const std::size_t end = std::min(all.size(), position + Prefetcher::kRequests);
-      for (; position < end; ++position)
-        prefetcher.add(std::invoke(query_of, all[position]));
-      prefetcher.run();
+      Prefetcher{state_.table}.before(all, position, query_of);
     }
 
    private:

@@ -6,6 +6,7 @@
 
 #include "kv/detail/common_subsequence.hpp"
 #include "kv/detail/dump.hpp"
+#include "kv/detail/prefetcher.hpp"
 #include "kv/integer.hpp"
 #include "kv/limits.hpp"
 
@@ -112,7 +113,8 @@ StepReply TableReader::value_of(ByteView key) {
 Values TableReader::values_of(const std::vector<SharedBytes>& keys) {
   Values values;
   values.reserve(keys.size());
-  for (const SharedBytes& key : keys) {
+  for (Prefetcher prefetcher{table_}; const SharedBytes& key : keys) {
+    prefetcher.before_part(keys, key);
     const Item* const item = find(key).item;
     values.push_back(item == nullptr ? std::nullopt : std::optional{item->value});
   }
@@ -121,7 +123,8 @@ Values TableReader::values_of(const std::vector<SharedBytes>& keys) {
 
 std::int64_t TableReader::count_existing(const std::vector<SharedBytes>& keys) {
   std::int64_t count = 0;
-  for (const SharedBytes& key : keys) {
+  for (Prefetcher prefetcher{table_}; const SharedBytes& key : keys) {
+    prefetcher.before_part(keys, key);
     if (find(key).item != nullptr) ++count;
   }
   return count;

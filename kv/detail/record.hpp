@@ -12,6 +12,12 @@
 
 namespace proa::kv {
 
+/// Asks the processor to load a cache line, and does not wait.
+inline void prefetch_line(const void* address) {
+  __builtin_prefetch(address);
+  asm volatile("");  // g++ removes the calls of a function that only prefetches
+}
+
 struct Item {
   SharedBytes value = {};
   LogIndex modified = {};  ///< index of the entry that last changed the value or its deadline
@@ -49,14 +55,13 @@ class Record {
   Record& operator=(const Record&) = delete;
 
   KeyView key() const { return {{reinterpret_cast<const char*>(this + 1), key_bytes_}, hash_}; }
-  // These ask the processor to load the record, or the start of its value, and do not wait.
   void prefetch() const {
-    __builtin_prefetch(this);
-    __builtin_prefetch(this + 1);
+    prefetch_line(this);
+    prefetch_line(this + 1);
   }
   void prefetch_value() const {
-    __builtin_prefetch(item.value.owner().get());
-    __builtin_prefetch(item.value.data());
+    prefetch_line(item.value.owner().get());
+    prefetch_line(item.value.data());
   }
 
   Item item = {};

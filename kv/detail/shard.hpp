@@ -30,8 +30,14 @@ struct Shard {
   /// The first record with this hash or a larger one that `is_wanted`, or nullptr.
   const Record* find_from(std::uint32_t hash, const auto& is_wanted) const {
     for (const Slot& slot : std::span{slots}.subspan(slot_of(KeyView::before_all_with(hash)))) {
-      for (const Record::Owner& record : slot.bucket->records().subspan(slot.bucket->rank_of(hash)))
+      const auto records = slot.bucket->records().subspan(slot.bucket->rank_of(hash));
+      for (const Record::Owner& record : records) {
         if (is_wanted(std::as_const(*record))) return record.get();
+        if (&record != records.data()) continue;
+        // Only now, since a search for one key usually ends with the first record.
+        for (const Record::Owner& later : records)
+          later->prefetch();
+      }
     }
     return nullptr;
   }
