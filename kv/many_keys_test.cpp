@@ -43,6 +43,8 @@ SharedBytes draw_command(Random& random) {
 std::uint32_t checksum_of_run(std::size_t batch_entries, bool restores) {
   Random random{1};
   Store store;
+  Store follower;
+  NoneWanted no_replies;
   std::uint32_t checksum = 0;
   for (std::uint64_t index = 0; index < 30'000;) {
     std::vector<SharedBytes> commands(batch_entries);
@@ -54,11 +56,13 @@ std::uint32_t checksum_of_run(std::size_t batch_entries, bool restores) {
     }
     AllWanted replies{batch.size()};
     store.apply(batch, replies);
+    follower.apply(batch, no_replies);
     for (const std::any& reply : replies.responses)
       checksum = crc32c(encode_reply(std::any_cast<const Reply&>(reply)), checksum);
     if (index % 3000 != 0) continue;
     const std::string snapshot = snapshot_of(store);
     checksum = crc32c(view_of(snapshot), checksum);
+    EXPECT_TRUE(snapshot_of(follower) == snapshot) << "at index " << index;
     if (!restores) continue;
     StringSource source{snapshot};
     EXPECT_TRUE(store.restore(source));
@@ -71,6 +75,28 @@ TEST(ManyKeys, GiveTheRepliesAndSnapshotsOfAReleasedServer) {
   constexpr std::uint32_t kOfCommit152b897 = 3227987590U;
   EXPECT_EQ(checksum_of_run(1, false), kOfCommit152b897);
   EXPECT_EQ(checksum_of_run(100, true), kOfCommit152b897);
+}
+
+TEST(ManyKeys, OfOneRequestAreAllExecutedWhileTheTableGrowsAndShrinks) {
+  constexpr std::int64_t kKeys = 3 * Prefetcher::kTableKeysMin + 1;
+  std::vector<std::string> keys(kKeys);
+  SetManyCommand set;
+  TransactionCommand append;
+  DeleteCommand remove;
+  Values doubled;
+  for (std::string& key : keys) {
+    key = std::to_string(doubled.size());
+    set.pairs.emplace_back(view_of(key), view_of(key));
+    append.steps.emplace_back(AppendCommand{.key = view_of(key), .value = view_of(key)});
+    remove.keys.push_back(view_of(key));
+    doubled.emplace_back(SharedBytes::copy_of(key + key));
+  }
+  Store store;
+  apply(store, set);
+  apply(store, append);
+  EXPECT_EQ(ask(store, QueryKind::exists, keys), Reply{kKeys});
+  EXPECT_EQ(ask(store, QueryKind::values, keys), Reply{doubled});
+  EXPECT_EQ(apply(store, remove), Reply{kKeys});
 }
 
 }  // namespace

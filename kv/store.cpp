@@ -50,17 +50,26 @@ std::size_t work_beside_the_limit(const Query& query, const Reply& reply) {
   return searches ? kShards + encoded_bytes(reply) : 0;
 }
 
-/// Decodes the first few entries, and prefetches their keys.
-void decode_next(std::span<const Committed> entries, std::vector<Result<Command>>& commands,
-                 Prefetcher& prefetcher) {
-  entries = entries.first(std::min(entries.size(), Prefetcher::kRequests));
+/// For a command whose reply is not wanted. A query before a write stays: its work decides
+/// whether that write is executed.
+void drop_last_queries(Command& command) {
+  auto* const transaction = std::get_if<TransactionCommand>(&command);
+  if (transaction == nullptr) return;
+  std::vector<Step>& steps = transaction->steps;
+  while (!steps.empty() && std::holds_alternative<QueryStep>(steps.back()))
+    steps.pop_back();
+}
+
+/// Decodes a few entries from `position` on.
+void decode_next(std::span<const Committed> batch, std::size_t position, const Responses& responses,
+                 std::vector<Result<Command>>& commands) {
+  const std::size_t end = std::min(batch.size(), position + Prefetcher::kRequests);
   commands.clear();
-  commands.reserve(entries.size());
-  for (const Committed& entry : entries) {
-    commands.push_back(decode_command(entry.command));
-    if (commands.back()) prefetcher.add(*commands.back());
+  commands.reserve(end - position);
+  for (; position < end; ++position) {
+    Result<Command>& command = commands.emplace_back(decode_command(batch[position].command));
+    if (command && !responses.wanted(position)) drop_last_queries(*command);
   }
-  prefetcher.run();
 }
 
 }  // namespace
@@ -70,7 +79,10 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
     Prefetcher prefetcher{state.table};
     std::vector<Result<Command>> commands;
     for (std::size_t position = 0; position < batch.size();) {
-      decode_next(batch.subspan(position), commands, prefetcher);
+      decode_next(batch, position, responses, commands);
+      for (const Result<Command>& command : commands)
+        if (command) prefetcher.add(*command);
+      prefetcher.run();
       for (Result<Command>& command : commands) {
         Reply reply = apply_one(state, batch[position], command);
         if (responses.wanted(position)) responses.set(position, std::move(reply));

@@ -169,12 +169,6 @@ TEST(Store, FreesTheMemoryOfAllKeysWithTheNextEntries) {
 }
 
 TEST(Store, SetsOnlyWantedResponses) {
-  class NoneWanted final : public Responses {
-   public:
-    bool wanted(std::size_t) const override { return false; }
-    void set(std::size_t, std::any) override { ++count; }
-    int count = 0;
-  };
   Store store;
   const SharedBytes bytes = encode_command(set("k", "v"));
   const Committed entry{.index = LogIndex{1}, .command = bytes};
@@ -182,6 +176,24 @@ TEST(Store, SetsOnlyWantedResponses) {
   store.apply({&entry, 1}, responses);
   EXPECT_EQ(responses.count, 0);
   EXPECT_EQ(store.key_count(), 1U);
+}
+
+TEST(Store, CountsTheWorkOfQueriesBeforeAWriteAlsoIfNoReplyIsWanted) {
+  const std::string text(2000, 'x');  // LCS refuses it quickly, and counts its limit as work
+  const ByteView key = view_of("k");
+  TransactionCommand command;
+  command.steps.assign(kWorkMax / kCommonSubsequenceCellsMax,
+                       QueryStep{.kind = QueryKind::common_length, .keys = {key, key}});
+  command.steps.emplace_back(SetRangeCommand{.key = view_of("refused"), .value = key});
+  command.steps.emplace_back(SetCommand{.key = view_of("set"), .value = key});
+  const SharedBytes bytes = encode_command(command);
+  const Committed entry{.index = LogIndex{2}, .command = bytes};
+  Store store;
+  apply(store, set("k", text));
+  NoneWanted responses;
+  store.apply({&entry, 1}, responses);
+  EXPECT_EQ(ask(store, QueryKind::value, {"refused"}), Reply{Nil{}});
+  EXPECT_EQ(ask(store, QueryKind::value, {"set"}), value("k"));
 }
 
 // To skip the command would make this server differ from newer ones.

@@ -25,6 +25,13 @@ class AllWanted final : public Responses {
   std::vector<std::any> responses;
 };
 
+class NoneWanted final : public Responses {
+ public:
+  bool wanted(std::size_t) const override { return false; }
+  void set(std::size_t, std::any) override { ++count; }
+  int count = 0;
+};
+
 /// Applies one command as the entry `index`, which the leader appended at `time`.
 inline Reply apply(Store& store, const Command& command, LogIndex index = LogIndex{1},
                    WallTime time = {}) {
