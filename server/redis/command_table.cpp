@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
-#include <memory>
 #include <vector>
 
 #include "proa/base/detail/ascii.hpp"
@@ -106,8 +105,6 @@ constexpr std::array kDataCommands = {
     of_keys(write("unlink", -2, &parse_del, "Deletes keys.")),
 };
 
-constexpr std::size_t kNameBytesMax = 32;
-
 std::vector<CommandSpec> merged() {
   std::vector<CommandSpec> all;
   std::ranges::merge(kDataCommands, server_commands(), std::back_inserter(all), {},
@@ -115,9 +112,17 @@ std::vector<CommandSpec> merged() {
   return all;
 }
 
-const CommandSpec* find_in(std::span<const CommandSpec> commands, std::string_view name) {
-  const auto found = std::ranges::lower_bound(commands, name, {}, &CommandSpec::name);
-  return found != commands.end() && found->name == name ? std::to_address(found) : nullptr;
+/// Commands and subcommands by the first byte of their names. Few of a list have the same length,
+/// so a search compares fewer names than a binary search of all.
+using CommandsByLetter = std::array<std::vector<const CommandSpec*>, 256>;
+
+CommandsByLetter by_letter() {
+  CommandsByLetter lists;
+  for (const auto commands : {all_commands(), all_subcommands()}) {
+    for (const CommandSpec& command : commands)
+      lists[static_cast<unsigned char>(command.name.front())].push_back(&command);
+  }
+  return lists;
 }
 
 }  // namespace
@@ -128,12 +133,12 @@ std::span<const CommandSpec> all_commands() {
 }
 
 const CommandSpec* find_command(ByteView name) {
-  if (name.size() > kNameBytesMax) return nullptr;
-  std::array<char, kNameBytesMax> buffer = {};
-  std::ranges::transform(text_of(name), buffer.begin(), [](char c) { return to_lower(c); });
-  const std::string_view lower{buffer.data(), name.size()};
-  const CommandSpec* const found = find_in(all_commands(), lower);
-  return found != nullptr ? found : find_in(all_subcommands(), lower);
+  static const CommandsByLetter lists = by_letter();
+  const std::string_view text = text_of(name);
+  if (text.empty()) return nullptr;
+  for (const CommandSpec* const command : lists[static_cast<unsigned char>(to_lower(text.front()))])
+    if (equal_ignoring_case(text, command->name)) return command;
+  return nullptr;
 }
 
 bool arity_fits(const CommandSpec& command, std::size_t arguments) {
