@@ -99,7 +99,8 @@ bool ClientConnection::has_room() const {
 }
 
 bool ClientConnection::may_need_log(const CommandSpec& command) const {
-  if (session_.transaction) return command.name == "exec";
+  if (session_.transaction)
+    return command.name == "exec" && (!may_execute_as_mget() || in_flight(Route::write) > 0);
   return std::holds_alternative<DataCommand>(command.run) &&
          (command.writes || in_flight(Route::write) > 0);
 }
@@ -214,14 +215,18 @@ std::string ClientConnection::refusal_of(const CommandSpec& command) const {
   ServerContext& server = *session_.server;
   const auto* const control = std::get_if<TransactionControl>(&command.run);
   const bool is_queued = session_.transaction && control == nullptr && !ends_transaction(command);
-  if (is_queued && has_flag(command.name, "no_multi")) {
+  // No command on keys has this flag, and has_flag is slow.
+  if (is_queued && local_command(command) != nullptr && has_flag(command.name, "no_multi")) {
     return "ERR Command not allowed inside a transaction";
   }
   if (!server.is_out_of_memory()) return {};
-  const bool needs_memory = control != nullptr
-                                ? *control == TransactionControl::execute && session_.transaction &&
-                                      session_.transaction->needs_memory
-                                : is_queued || has_flag(command.name, "denyoom");
+  const auto stores = [](const CommandSpec* one) {
+    return one->writes && has_flag(one->name, "denyoom");
+  };
+  const bool needs_memory =
+      command.name == "exec" && session_.transaction
+          ? std::ranges::any_of(session_.transaction->commands, stores, &QueuedCommand::command)
+          : is_queued || stores(&command);
   return needs_memory ? "OOM command not allowed when used memory > 'maxmemory'." : "";
 }
 
@@ -252,11 +257,11 @@ bool ClientConnection::run(const CommandSpec& command, Arguments arguments) {
     return control_transaction(*control, arguments);
   }
   if (session_.transaction && !ends_transaction(command)) {
-    queue_in_transaction(command, arguments);
+    queue_in_transaction(command);
     return true;
   }
   if (const auto* const parse = std::get_if<DataCommand>(&command.run)) {
-    return add_to_batch((*parse)(arguments));
+    return add_to_batch((*parse)(arguments), expected_reply());
   }
   run_local(local_command(command), arguments);
   return true;
@@ -272,14 +277,14 @@ void ClientConnection::run_local(LocalCommand command, Arguments arguments) {
   if (session_.quits) finish();
 }
 
-bool ClientConnection::add_to_batch(DataRequest request) {
+bool ClientConnection::add_to_batch(DataRequest request, ExpectedReply expected) {
   if (const auto* const refusal = std::get_if<kv::Refusal>(&request)) {
     reply_error(refusal->text);
     return true;
   }
   const auto* const command = std::get_if<kv::Command>(&request);
   const bool joins_reads =
-      command == nullptr && replies_.request_bytes() + request_->bytes <= kReadBatchBytesMax;
+      command == nullptr && replies_.request_bytes() + expected.request_bytes <= kReadBatchBytesMax;
   if (in_flight(Route::read) > 0 && !joins_reads) return wait_for(Wait::reads);
   const bool may_overtake =
       command == nullptr && in_flight(Route::write) == 0 && in_flight(Route::logged_read) > 0;
@@ -287,7 +292,6 @@ bool ClientConnection::add_to_batch(DataRequest request) {
   const Route route = command != nullptr            ? Route::write
                       : in_flight(Route::write) > 0 ? Route::logged_read
                                                     : Route::read;
-  ExpectedReply expected = expected_reply();
   if (route == Route::read) {
     const bool is_shared = shares_values(std::get<kv::Query>(request));
     expected.shares_values = is_shared;
@@ -351,11 +355,9 @@ void ClientConnection::submit_batches() {
 // ---- Replies ----
 
 ExpectedReply ClientConnection::expected_reply() const {
-  const bool is_sent =
-      session_.replies == ReplyMode::on || session_.replies == ReplyMode::skip_next;
   return {.protocol = session_.protocol,
           .request_bytes = request_ ? request_->bytes : 0,
-          .is_silent = !is_sent};
+          .is_silent = session_.is_silent()};
 }
 
 ReplyDone ClientConnection::await_reply(Route route, ExpectedReply expected) {
@@ -425,7 +427,7 @@ void ClientConnection::flush() {
     replies_.move_to(outbox_, std::min(unsent_max, kLongReplyBytes));
     if (!may_send()) break;
     replies_.move_to(outbox_, unsent_max);
-    if (stream_.awaits_room()) break;
+    if (stream_.awaits_room() || replies_.holds_back(outbox_)) break;
     write_replies();
     if (!outbox_.empty()) stream_.await_room<&ClientConnection::flush>(weak_from_this());
   } while (outbox_.empty() && replies_.is_next_known());

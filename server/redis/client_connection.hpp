@@ -87,16 +87,20 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void run_local(LocalCommand command, Arguments arguments);
   std::size_t& in_flight(Route route) { return in_flight_[static_cast<std::size_t>(route)]; }
   std::size_t in_flight(Route route) const { return in_flight_[static_cast<std::size_t>(route)]; }
-  bool add_to_batch(DataRequest request);
+  bool add_to_batch(DataRequest request, ExpectedReply expected);
   void add_write(const SharedBytes& entry, Route route, ExpectedReply expected);
   void end_write(const ExpectedReply& expected, const Result<kv::Reply>& reply);
   void allow_giving_back(Read& read);
   void submit_batches();
 
   // In client_transaction.cpp.
-  void queue_in_transaction(const CommandSpec& command, Arguments arguments);
+  void queue_in_transaction(const CommandSpec& command);  ///< takes the arguments of request_
+  void reply_before_exec(std::string text);
   bool control_transaction(TransactionControl command, Arguments arguments);
   bool execute_transaction();
+  bool may_execute_as_mget() const;
+  bool execute_as_mget();
+  ExpectedReply expected_reply_to_exec() const;
   void end_transaction();
   void reply_to_transaction(std::uint64_t number, kv::Reply reply, bool from_log);
   struct Completing;

@@ -3,10 +3,11 @@
 
 #include "kv/limits.hpp"
 #include "server/redis/client_connection.hpp"
-#include "server/redis/command_facts.hpp"
+#include "server/redis/command_arguments.hpp"
 
 // MULTI, EXEC, DISCARD and WATCH. The commands on keys are one entry of the log. The others run
-// when it is answered, in their places between the replies.
+// when it is answered, in their places between the replies. On the leader, a transaction of GETs is
+// a read instead.
 
 namespace proa::server {
 
@@ -37,6 +38,9 @@ constexpr int kFirstStepFactor = 4;
 constexpr std::size_t kRestoredBytesMax = std::size_t{64} << 20;
 /// WATCH needs a read for each key. A million of them at once would keep the loop for a second.
 constexpr std::size_t kWatchedKeysPerBatch = 8192;
+/// With at most so many commands, OK and QUEUED leave together with the reply to EXEC. A longer
+/// transaction sends them at once, so the client parses them during the commit.
+constexpr std::size_t kShortTransactionMax = 16;
 
 std::size_t restored_bytes_of(const DataRequest& request) {
   const auto* const restore = std::get_if<kv::RestoreCommand>(std::get_if<kv::Command>(&request));
@@ -65,7 +69,7 @@ bool is_step(const QueuedCommand& queued) {
 
 }  // namespace
 
-void ClientConnection::queue_in_transaction(const CommandSpec& command, Arguments arguments) {
+void ClientConnection::queue_in_transaction(const CommandSpec& command) {
   Transaction& transaction = *session_.transaction;
   const bool full = transaction.bytes + session_.watched_bytes + request_->bytes >
                         session_.server->options.request.request_bytes ||
@@ -73,10 +77,16 @@ void ClientConnection::queue_in_transaction(const CommandSpec& command, Argument
   if (full) return refuse_command("ERR the transaction is too large");
   transaction.bytes += request_->bytes;
   transaction.writes = transaction.writes || command.writes;
-  transaction.needs_memory = transaction.needs_memory || has_flag(command.name, "denyoom");
+  transaction.has_only_gets =
+      transaction.has_only_gets && command.name == "get" && keys_fit(request_->arguments);
   transaction.commands.push_back(
-      {.command = &command, .arguments = {arguments.begin(), arguments.end()}});
-  reply_encoded("+QUEUED\r\n");
+      {.command = &command, .arguments = std::move(request_->arguments)});
+  reply_before_exec("+QUEUED\r\n");
+}
+
+void ClientConnection::reply_before_exec(std::string text) {
+  if (!session_.is_silent()) session_.transaction->reply_bytes += text.size();
+  reply_encoded(std::move(text));
 }
 
 bool ClientConnection::control_transaction(TransactionControl command, Arguments arguments) {
@@ -87,7 +97,7 @@ bool ClientConnection::control_transaction(TransactionControl command, Arguments
         reply_error("ERR MULTI calls can not be nested");
       } else {
         session_.transaction.emplace();
-        reply_encoded("+OK\r\n");
+        reply_before_exec("+OK\r\n");
       }
       return true;
     case TransactionControl::discard:
@@ -116,6 +126,32 @@ void ClientConnection::end_transaction() {
   session_.forget_watched();
 }
 
+ExpectedReply ClientConnection::expected_reply_to_exec() const {
+  ExpectedReply expected = expected_reply();
+  expected.request_bytes += session_.transaction->bytes;
+  if (session_.transaction->commands.size() <= kShortTransactionMax)
+    expected.held_bytes = static_cast<std::uint16_t>(session_.transaction->reply_bytes);
+  return expected;
+}
+
+/// Not on a follower: if it lags, it gets large replies of the leader only through the log.
+bool ClientConnection::may_execute_as_mget() const {
+  const Transaction& transaction = *session_.transaction;
+  return transaction.has_only_gets && !transaction.commands.empty() && session_.watched.empty() &&
+         session_.server->replica->leads();
+}
+
+/// MGET has the same reply, and also reads its keys at one moment.
+bool ClientConnection::execute_as_mget() {
+  kv::Query query{.kind = kv::QueryKind::values};
+  query.keys.reserve(session_.transaction->commands.size());
+  for (const QueuedCommand& get : session_.transaction->commands)
+    query.keys.push_back(get.arguments[1]);
+  if (!add_to_batch(std::move(query), expected_reply_to_exec())) return false;
+  end_transaction();
+  return true;
+}
+
 bool ClientConnection::execute_transaction() {
   if (session_.transaction->has_error) {
     end_transaction();
@@ -128,15 +164,18 @@ bool ClientConnection::execute_transaction() {
     reply_encoded(std::exchange(session_.reply, {}));
     return true;
   }
+  if (may_execute_as_mget()) return execute_as_mget();
   std::vector<QueuedCommand>& commands = session_.transaction->commands;
   const bool has_local = !std::ranges::all_of(commands, is_step);
   if (in_flight(Route::read) > 0) return wait_for(Wait::reads);
   if (has_local && unanswered() > 0) return wait_for(Wait::replies);
   runs_alone_ = has_local;
 
-  ExpectedReply expected = expected_reply();
+  ExpectedReply expected = expected_reply_to_exec();
+  if (has_local) expected.held_bytes = 0;  // these commands may take many turns
   std::size_t restored_bytes = 0;
   kv::TransactionCommand command;
+  command.steps.reserve(commands.size());
   std::vector<DataRequest> requests;
   requests.reserve(commands.size());
   for (QueuedCommand& queued : commands) {
@@ -161,7 +200,6 @@ bool ClientConnection::execute_transaction() {
     command.watched.push_back({.key = one.key, .version = one.version});
 
   const bool needs_log = !command.steps.empty() || !command.watched.empty();
-  expected.request_bytes += session_.transaction->bytes;
   const SharedBytes entry = needs_log ? kv::encode_command(command) : SharedBytes{};
   // If the log has all replies, the commands are not needed any more.
   if (command.steps.size() == commands.size()) commands.clear();

@@ -46,6 +46,19 @@ TEST_F(ManyOpenWrites, WaitBeyondTheLimitAndAreAllExecuted) {
   EXPECT_EQ(take_received(second), "*1\r\n:1\r\n$1\r\n1\r\n");
 }
 
+TEST_F(ManyOpenWrites, LetATransactionOfGetsPass) {
+  fill();
+  pipeline(1, "MULTI\r\nGET m\r\nEXEC\r\n");
+  EXPECT_EQ(replica->reads.size(), 1U);
+}
+
+TEST_F(ManyOpenWrites, KeepATransactionOfGetsThatFollowsAnOpenWrite) {
+  start({.commands_in_flight_max = 2 * OpenWrites::kWritesMax});
+  send(pipeline(OpenWrites::kWritesMax, "INCR n\r\n"), "MULTI\r\nGET n\r\nEXEC\r\n");
+  EXPECT_EQ(replica->writes.size(), OpenWrites::kWritesMax);
+  EXPECT_THAT(replica->reads, IsEmpty());
+}
+
 TEST_F(ManyOpenWrites, AreNotLimitedWhileThereIsNoLeader) {
   fill();
   replica->writes.back().done(refused(Errc::not_leader, "no leader is known"));

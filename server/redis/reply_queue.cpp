@@ -86,6 +86,10 @@ bool ReplyQueue::is_next_known() const {
   return !replies_.empty() && !std::holds_alternative<std::monostate>(replies_.front().reply);
 }
 
+bool ReplyQueue::holds_back(const Outbox& outbox) const {
+  return !replies_.empty() && !is_next_known() && outbox.bytes() <= replies_.front().held_bytes;
+}
+
 void ReplyQueue::move_to(Outbox& outbox, std::size_t bytes_max) {
   while (is_next_known() && outbox.counted_bytes() < bytes_max) {
     const ExpectedReply& next = replies_.front();

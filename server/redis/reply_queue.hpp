@@ -31,6 +31,7 @@ struct ExpectedReply {
   std::size_t padding_bytes = 0;  ///< see padding_of()
   bool is_silent = false;         ///< it is not sent
   bool shares_values = false;     ///< with the store, so it needs no memory for them
+  std::uint16_t held_bytes = 0;   ///< see ReplyQueue::holds_back()
   std::size_t reply_bytes = 0;    ///< see ReplyQueue::count()
   std::unique_ptr<Transaction> transaction = {};  ///< of EXEC
 };
@@ -52,6 +53,9 @@ class ReplyQueue {
   bool empty() const { return replies_.empty(); }
   std::size_t size() const { return replies_.size(); }
   bool is_next_known() const;
+  /// The next reply is not known, and the outbox has at most its `held_bytes`. These wait for it,
+  /// so that all leave in one write.
+  bool holds_back(const Outbox& outbox) const;
   std::size_t request_bytes() const { return request_bytes_; }  ///< of all requests in the queue
   std::size_t padding_bytes() const { return padding_bytes_; }
   std::size_t reply_bytes() const { return reply_bytes_; }

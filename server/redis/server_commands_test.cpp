@@ -35,11 +35,14 @@ TEST_F(ServerCommands, ATransactionThatNeedsMemoryIsDiscardedAtTheLimit) {
   start({.memory_max = 10'000});
   Client& client = connect();
   Client& other = connect();
-  ask(client, "MULTI\r\nSET l 1\r\n");
+  Client& deleting = connect();
+  ask(client, "MULTI\r\nGET l\r\nSET l 1\r\n");
+  ask(deleting, "MULTI\r\nDEL k\r\n");
   ask(other, "SET k " + std::string(9'900, 'x') + "\r\n");
   EXPECT_EQ(ask(client, "EXEC\r\n"),
             "-EXECABORT Transaction discarded because of: OOM command not "
             "allowed when used memory > 'maxmemory'.\r\n");
+  EXPECT_EQ(ask(deleting, "EXEC\r\n"), "*1\r\n:1\r\n");
 }
 
 // As in Redis, whose limit counts the buffers of its clients.
@@ -228,6 +231,17 @@ TEST(CommandFactsTest, ExistForEveryCommand) {
     EXPECT_EQ(facts_of(command.name).name, command.name);
   for (const CommandSpec& command : all_subcommands())
     EXPECT_EQ(facts_of(command.name).name, command.name);
+}
+
+// A connection looks these flags up only for such commands.
+TEST(CommandFactsTest, HaveDenyOomOnlyForWritesAndNoMultiOnlyForLocalCommands) {
+  for (const auto commands : {all_commands(), all_subcommands()}) {
+    for (const CommandSpec& command : commands) {
+      SCOPED_TRACE(command.name);
+      EXPECT_TRUE(command.writes || !has_flag(command.name, "denyoom"));
+      EXPECT_TRUE(local_command(command) != nullptr || !has_flag(command.name, "no_multi"));
+    }
+  }
 }
 
 }  // namespace

@@ -96,9 +96,10 @@ struct QueuedCommand {
 struct Transaction {
   std::vector<QueuedCommand> commands = {};
   std::size_t bytes = 0;
-  bool has_error = false;  ///< a command was refused, so EXEC will be, too
+  std::size_t reply_bytes = 0;  ///< of OK and QUEUED
+  bool has_error = false;       ///< a command was refused, so EXEC will be, too
   bool writes = false;
-  bool needs_memory = false;
+  bool has_only_gets = true;  ///< with keys that fit
 };
 
 /// A key since WATCH.
@@ -132,6 +133,7 @@ struct Session {
   std::string reply = {};          ///< a local command writes its reply here
   Fn<void(ReplyDone)> later = {};  ///< or sets this, which is called and gives the reply later
   resp::ReplyWriter writer() { return {protocol, reply}; }
+  bool is_silent() const { return replies == ReplyMode::off || replies == ReplyMode::skip; }
   /// After each request, also a refused one.
   void advance_reply_mode() {
     if (replies == ReplyMode::skip) replies = ReplyMode::on;

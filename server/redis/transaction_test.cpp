@@ -19,6 +19,11 @@ struct TransactionTest : RedisServerTest {
       replies += ask(client, std::string{line} + "\r\n");
     return replies;
   }
+  void answer_first_write() {
+    replica->answer(replica->writes.at(0));
+    replica->writes.erase(replica->writes.begin());
+    settle();
+  }
 };
 
 TEST_F(TransactionTest, IsOneWriteWithAllReplies) {
@@ -31,6 +36,98 @@ TEST_F(TransactionTest, IsOneWriteWithAllReplies) {
             "*4\r\n+OK\r\n-ERR value is not an integer or out of range\r\n$1\r\nv\r\n:1\r\n");
   EXPECT_THAT(replica->write_batches, ElementsAre(1U));
   EXPECT_EQ(ask(client, "MULTI\r\nEXEC\r\nGET k\r\n"), "+OK\r\n*0\r\n$-1\r\n");
+}
+
+TEST_F(TransactionTest, GetsAllItsRepliesTogetherIfItIsShort) {
+  start();
+  Client& client = connect();
+  for (const int commands : {1, 16, 17}) {
+    std::string request = "MULTI\r\n";
+    std::string early = "+OK\r\n";
+    std::string late = "*" + std::to_string(commands) + "\r\n";
+    for (int i = 0; i < commands; ++i) {
+      request += "DEL k\r\n";
+      early += "+QUEUED\r\n";
+      late += ":0\r\n";
+    }
+    // The silent DEL keeps the replies until EXEC has arrived, in however many pieces.
+    send(client, "CLIENT REPLY SKIP\r\nDEL k\r\n" + request + "EXEC\r\n");
+    answer_first_write();
+    EXPECT_EQ(client.received, commands <= 16 ? "" : early);
+    answer();
+    EXPECT_EQ(take_received(client), early + late);
+  }
+}
+
+TEST_F(TransactionTest, DoesNotDelayTheReplyBeforeIt) {
+  start();
+  Client& client = connect();
+  send(client, "INCR n\r\nMULTI\r\nINCR n\r\nEXEC\r\n");
+  answer_first_write();
+  EXPECT_EQ(take_received(client), ":1\r\n+OK\r\n+QUEUED\r\n");
+  answer();
+  take_received(client);
+  send(client, "INCR n\r\nCLIENT REPLY SKIP\r\nMULTI\r\nINCR n\r\nEXEC\r\n");
+  answer_first_write();
+  EXPECT_EQ(take_received(client), ":3\r\n+QUEUED\r\n");
+}
+
+TEST_F(TransactionTest, OfGetsIsOneRead) {
+  start();
+  Client& client = connect();
+  ask(client, "SET k v\r\n");
+  EXPECT_EQ(ask(client, "MULTI\r\nGET k\r\nGET x\r\nEXEC\r\n"),
+            "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n$1\r\nv\r\n$-1\r\n");
+  ask(client, "HELLO 3\r\n");
+  EXPECT_EQ(ask(client, "MULTI\r\nGET x\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n_\r\n");
+  EXPECT_THAT(replica->read_batches, ElementsAre(1U, 1U));
+  EXPECT_THAT(replica->write_batches, ElementsAre(1U));
+}
+
+TEST_F(TransactionTest, OfGetsGoesThroughTheLogOnAFollower) {
+  start();
+  replica->now.role = Role::follower;
+  EXPECT_EQ(ask(connect(), "MULTI\r\nGET k\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n$-1\r\n");
+  EXPECT_THAT(replica->write_batches, ElementsAre(1U));
+}
+
+TEST_F(TransactionTest, OfGetsKeepsItsPlaceAmongWrites) {
+  start();
+  Client& client = connect();
+  const std::string get = "MULTI\r\nGET n\r\nEXEC\r\n";
+  const std::string head = "+OK\r\n+QUEUED\r\n*1\r\n";
+  EXPECT_EQ(ask(client, get + "INCR n\r\n" + get + "INCR n\r\n"), head + "$-1\r\n");
+  answer();
+  EXPECT_EQ(take_received(client), ":1\r\n" + head + "$1\r\n1\r\n:2\r\n");
+}
+
+TEST_F(TransactionTest, OfGetsWaitsForAReadInTheLog) {
+  start();
+  Client& client = connect();
+  send(client, "INCR n\r\nGET n\r\n");
+  answer_first_write();
+  send(client, "MULTI\r\nGET n\r\nEXEC\r\n");
+  EXPECT_THAT(replica->reads, IsEmpty());
+  answer();
+  answer();
+  EXPECT_EQ(take_received(client), ":1\r\n$1\r\n1\r\n+OK\r\n+QUEUED\r\n*1\r\n$1\r\n1\r\n");
+}
+
+TEST_F(TransactionTest, OfGetsIsNotExecutedAfterAChangeOfAWatchedKey) {
+  start();
+  EXPECT_THAT(ask_all(connect(), {"WATCH k", "SET k v", "MULTI", "GET k", "EXEC"}),
+              EndsWith("+QUEUED\r\n*-1\r\n"));
+}
+
+TEST_F(TransactionTest, OfGetsRefusesOnlyTheOneWithALongKey) {
+  start();
+  Client& client = connect();
+  const std::string key(kv::kKeyBytesMax + 1, 'k');
+  client.to_send = "MULTI\r\n*2\r\n$3\r\nGET\r\n$65537\r\n" + key + "\r\nGET k\r\nEXEC\r\n";
+  for (int i = 0; i < 50; ++i)
+    answer();
+  EXPECT_THAT(take_received(client),
+              EndsWith("*2\r\n-ERR the key is longer than 65536 bytes\r\n$-1\r\n"));
 }
 
 TEST_F(TransactionTest, WithAnUnknownCommandIsNotExecuted) {

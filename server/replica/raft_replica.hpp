@@ -50,6 +50,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void write(std::vector<Write> batch) override;
   void read(std::vector<Read> batch) override;
   ReplicaStatus status() const override;
+  bool leads() const override { return status_.role == Role::leader; }
   std::uint64_t stored_bytes() const override { return parts_.store->bytes(); }
   std::uint64_t forwarded_bytes() const override {
     return forwarded_bytes_ == nullptr ? 0 : *forwarded_bytes_;
@@ -67,7 +68,6 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   explicit RaftReplica(RaftReplicaParts parts) : parts_(std::move(parts)) {}
   void start();
   Raft& raft() const { return *parts_.raft; }
-  bool leads() const { return status_.role == Role::leader; }
   bool is_removed() const;
   bool may_wait() const;  ///< a leader may soon take the requests of clients
   Error not_leader() const;

@@ -80,6 +80,7 @@ class Replica {
   /// The reads of a batch take effect in its order; open batches may overtake each other.
   virtual void read(std::vector<Read> batch) = 0;
   virtual ReplicaStatus status() const = 0;
+  virtual bool leads() const { return status().role == Role::leader; }
   /// An estimate of the memory that keys and values use on this server. Quick.
   virtual std::uint64_t stored_bytes() const { return 0; }
   /// Bytes of the requests that other servers have sent and that are not answered yet.

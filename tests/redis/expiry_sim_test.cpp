@@ -74,6 +74,25 @@ TEST(ExpiringKeys, HaveTheTimeOfTheLeaderOnEveryServer) {
   EXPECT_EQ(servers.cluster.raft(leader)->status().last_log.index, last) << "reads need no entry";
 }
 
+TEST(ExpiringKeys, ExpireForATransactionOfGetsWhichNeedsAnEntryOnlyOnAFollower) {
+  Servers servers{3, {0s, 1h, -1h}};
+  const std::size_t leader = servers.cluster.leader().value();
+  const auto last = [&] { return servers.cluster.raft(leader)->status().last_log.index.value; };
+  const auto get = [&](std::size_t at) {
+    servers.ask(at, {"MULTI"});
+    servers.ask(at, {"GET", "k"});
+    return servers.ask(at, {"EXEC"}).value().elements.at(0);
+  };
+  for (std::size_t at = 0; at < 3; ++at) {
+    ASSERT_EQ(servers.ask(leader, {"SET", "k", "v", "PX", "1000"}), kOk);
+    const std::uint64_t before = last();
+    EXPECT_EQ(get(at).text, "v");
+    EXPECT_EQ(last() - before, at == leader ? 0U : 1U);
+    ASSERT_TRUE(servers.cluster.run_for(1s));
+    EXPECT_EQ(get(at).type, ReplyType::nil);
+  }
+}
+
 TEST(ExpiringKeys, AreRemovedFromEveryServerWithoutARead) {
   Servers servers{4, {0s, 3s, -3s}};
   for (std::size_t key = 0; key < 300; ++key) {
