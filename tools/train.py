@@ -10,19 +10,22 @@ waits for: snapshots, starts, a follower that catches up, TLS.
 from __future__ import annotations
 
 import pathlib
+import random
 import subprocess
 import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "program"))
-from servers import Cluster
+from servers import Client, Cluster, RedisError
 
 KEYS = 100_000
 SECONDS_MAX = 600  # of one program
 TRIES = 5  # a server that counts its branches is slow, and on a busy machine it may miss a timeout
 OTHER_COMMANDS = (("INCR", "n:__rand_int__"), ("SET", "s:__rand_int__", "value", "EX", "2"),
                   ("MGET", "key:__rand_int__", "s:__rand_int__"), ("APPEND", "a:__rand_int__", "value"),
-                  ("DEL", "n:__rand_int__"), ("SCAN", "0", "MATCH", "key:*1", "COUNT", "20"))
+                  ("DEL", "n:__rand_int__"), ("SCAN", "0", "MATCH", "key:*1", "COUNT", "20"),
+                  ("MSET", *("key:__rand_int__", "value") * 10), ("EXISTS", *("key:__rand_int__",) * 10),
+                  ("TTL", "s:__rand_int__"), ("INCRBYFLOAT", "f:__rand_int__", "0.1"))
 
 
 def run(*words: object) -> None:
@@ -33,6 +36,17 @@ def run(*words: object) -> None:
 def send(port: int, clients: int, pipeline: int, requests: int, *words: str) -> None:
     run("redis-benchmark", "-h", "127.0.0.1", "-p", port, "-r", KEYS, "-c", clients, "-P", pipeline,
         "-n", requests, "-q", *words)
+
+
+def send_transactions(client: Client) -> None:
+    """redis-benchmark sends none."""
+    draw = random.Random(1)
+    for _ in range(1000):
+        keys = [f"t:{draw.randrange(KEYS)}" for _ in range(40)]
+        client.pipeline([("MULTI",), *(("SET", key, 1) for key in keys), ("EXEC",)])
+        client.pipeline([("MULTI",), *(("GET", key) for key in keys), ("EXEC",)])
+        client.pipeline([command.split() for key in keys[:20] for command in
+                         ("MULTI", f"INCR {key}", f"EXPIRE {key} 2", "EXEC", f"GET {key}")])
 
 
 def administer(cluster: Cluster, *words: str) -> None:
@@ -58,6 +72,7 @@ def serve_clients(cluster: Cluster, leader: str, follower: str) -> None:
     send(port, 8, 1, 500, "-t", "set,get", "-d", "100000", "-r", "10")
     for command in OTHER_COMMANDS:
         send(port, 20, 8, 20_000, *command)
+    send_transactions(cluster.client(leader))
     send(cluster.member(follower).clients, 50, 1, 20_000, "-t", "set,get")
     send(cluster.member(follower).clients, 50, 16, 100_000, "-t", "set,get")
 
@@ -99,7 +114,7 @@ def train_with_tries(program: pathlib.Path, data: pathlib.Path, with_tls: bool) 
         with tempfile.TemporaryDirectory(dir=data) as folder:
             try:
                 return train_server(program, pathlib.Path(folder), with_tls)
-            except (RuntimeError, subprocess.CalledProcessError) as error:
+            except (RuntimeError, RedisError, OSError, subprocess.CalledProcessError) as error:
                 print(f"tools/train.py: {error}", file=sys.stderr)
     sys.exit(f"tools/train.py: the load failed {TRIES} times; run the build again on an idle machine")
 
