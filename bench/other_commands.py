@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pathlib
 
-from redis_benchmark import PROA, REDIS, Rates, Test, in_turns, proa_servers, redis_server
+from redis_benchmark import Rates, Test, in_turns, proa_and_redis
 
 KEYS = 100_000
 KEY = "key:__rand_int__"
@@ -23,12 +23,13 @@ TESTS = (SETRANGE,
          command("`MSET` of 100 keys", "MSET" + f" {KEY} xxx" * 100, 2_000),
          command("`MGET` of 100 keys", "MGET" + f" {KEY}" * 100, 5_000),
          command("`SCAN`", "SCAN 0", 20_000),
+         command("`KEYS` without a match", "KEYS other:*", 100),
          command("`RANDOMKEY`", "RANDOMKEY", 20_000),
          command("`DUMP`", f"DUMP {KEY}", 20_000))
 
 
-def measure(program: pathlib.Path, folder: pathlib.Path, rounds: int, share_of_requests: float) -> Rates:
-    with redis_server(folder / "redis") as redis, proa_servers(program, folder / "three", 3) as proa:
-        servers = [(PROA, proa), (REDIS, redis)]
+def measure(program: pathlib.Path, other: pathlib.Path | None, folder: pathlib.Path, rounds: int,
+            share_of_requests: float) -> Rates:
+    with proa_and_redis(program, other, folder) as servers:
         in_turns(servers, FILL, 1, share_of_requests)
         return in_turns(servers, TESTS, rounds, share_of_requests)

@@ -86,6 +86,19 @@ def proa_servers(program: pathlib.Path, folder: pathlib.Path, size: int) -> Iter
         cluster.close()
 
 
+@contextlib.contextmanager
+def proa_and_redis(program: pathlib.Path, other: pathlib.Path | None,
+                   folder: pathlib.Path) -> Iterator[list[tuple[str, int]]]:
+    """Their names and ports. `other` is the program of another build."""
+    with contextlib.ExitStack() as running:
+        start = running.enter_context
+        servers = [(PROA, start(proa_servers(program, folder / "three", 3))),
+                   (REDIS, start(redis_server(folder / "redis")))]
+        if other:
+            servers.append(("other build", start(proa_servers(other, folder / "other", 3))))
+        yield servers
+
+
 def requests_per_second(port: int, test: Test, requests: int) -> float:
     done = subprocess.run(["redis-benchmark", "-h", "127.0.0.1", "-p", str(port), "-c", str(CLIENTS),
                            "-n", str(requests), "--csv", *test.words],

@@ -6,11 +6,11 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
-tail, server, commands, setups, pipeline, etcd, pauses, bursts, start, restart, memory, restores, transfer
-and failover.
+tail, server, commands, setups, batches, pipeline, etcd, pauses, bursts, start, restart, memory, restores,
+transfer and failover.
 Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
 --docs also writes tables, bars and a plot to docs/. The second line of options is for writes and machine;
---against also measures the programs of another build, for writes and setups.
+--against also measures the programs of another build, for writes, commands, setups and batches.
 The exit status is 1 only if a command failed.
 """
 
@@ -20,6 +20,7 @@ import pathlib
 import sys
 import tempfile
 
+import batches
 import beside_etcd
 import bursts
 import core_alone
@@ -133,8 +134,9 @@ def measure_commands(arguments: argparse.Namespace) -> tuple[list[str], list[tab
     if why := redis_benchmark.missing():
         return [f"Other commands are skipped: {why}"], []
     rounds, share = (1, 0.05) if arguments.quick else (9, 1.0)
+    other = arguments.against / "proa" if arguments.against else None
     with folder_for(arguments, "commands") as folder:
-        rates = other_commands.measure(arguments.binaries / "proa", folder, rounds, share)
+        rates = other_commands.measure(arguments.binaries / "proa", other, folder, rounds, share)
     return [f"Requests a second, median of {rounds}:", redis_benchmark.server_table(rates)], []
 
 
@@ -146,6 +148,15 @@ def measure_setups(arguments: argparse.Namespace) -> tuple[list[str], list[table
     with folder_for(arguments, "setups") as folder:
         rates = follower_and_tls.measure(arguments.binaries / "proa", other, folder, rounds, share)
     return [f"Requests a second, median of {rounds}:", redis_benchmark.server_table(rates)], []
+
+
+def measure_batches(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    if why := redis_benchmark.missing():
+        return [f"Transactions and short pipelines are skipped: {why}"], []
+    rounds, seconds = (1, 0.05) if arguments.quick else (15, 0.5)
+    other = arguments.against / "proa" if arguments.against else None
+    with folder_for(arguments, "batches") as folder:
+        return [batches.measure(arguments.binaries / "proa", other, folder, rounds, seconds)], []
 
 
 def measure_pipeline(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
@@ -244,9 +255,10 @@ def measure_failover(arguments):
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
          "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
-         "commands": measure_commands, "setups": measure_setups, "pipeline": measure_pipeline,
-         "etcd": measure_etcd, "pauses": measure_pauses, "bursts": measure_bursts, "start": measure_start,
-         "restart": measure_restart, "memory": measure_memory, "restores": measure_restores,
+         "commands": measure_commands, "setups": measure_setups, "batches": measure_batches,
+         "pipeline": measure_pipeline, "etcd": measure_etcd, "pauses": measure_pauses,
+         "bursts": measure_bursts, "start": measure_start, "restart": measure_restart,
+         "memory": measure_memory, "restores": measure_restores,
          "transfer": measure_transfer, "failover": measure_failover}
 
 
