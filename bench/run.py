@@ -6,11 +6,11 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
-tail, server, commands, setups, batches, pipeline, etcd, pauses, bursts, start, restart, memory, restores,
-transfer and failover.
+tail, server, commands, setups, distance, batches, pipeline, etcd, pauses, bursts, start, restart, memory,
+restores, transfer and failover.
 Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
 --docs also writes tables, bars and a plot to docs/. The second line of options is for writes and machine;
---against also measures the programs of another build, for writes, commands, setups and batches.
+--against also measures the programs of another build, for writes, commands, setups, distance and batches.
 The exit status is 1 only if a command failed.
 """
 
@@ -24,6 +24,7 @@ import batches
 import beside_etcd
 import bursts
 import core_alone
+import distance
 import failover
 import follower_and_tls
 import large_snapshot
@@ -150,6 +151,16 @@ def measure_setups(arguments: argparse.Namespace) -> tuple[list[str], list[table
     return [f"Requests a second, median of {rounds}:", redis_benchmark.server_table(rates)], []
 
 
+def measure_distance(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    round_trips, turns, seconds = ((10,), 1, 0.1) if arguments.quick else (distance.ROUND_TRIPS_MS, 7, 1.5)
+    programs = {"": arguments.binaries / "proa"}
+    if arguments.against:
+        programs[", other build"] = arguments.against / "proa"
+    with folder_for(arguments, "distance") as folder:
+        return [f"Medians of {turns} turns:",
+                distance.measure(programs, folder, round_trips, turns, seconds)], []
+
+
 def measure_batches(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
     if why := redis_benchmark.missing():
         return [f"Transactions and short pipelines are skipped: {why}"], []
@@ -255,10 +266,10 @@ def measure_failover(arguments):
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
          "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
-         "commands": measure_commands, "setups": measure_setups, "batches": measure_batches,
-         "pipeline": measure_pipeline, "etcd": measure_etcd, "pauses": measure_pauses,
-         "bursts": measure_bursts, "start": measure_start, "restart": measure_restart,
-         "memory": measure_memory, "restores": measure_restores,
+         "commands": measure_commands, "setups": measure_setups, "distance": measure_distance,
+         "batches": measure_batches, "pipeline": measure_pipeline, "etcd": measure_etcd,
+         "pauses": measure_pauses, "bursts": measure_bursts, "start": measure_start,
+         "restart": measure_restart, "memory": measure_memory, "restores": measure_restores,
          "transfer": measure_transfer, "failover": measure_failover}
 
 

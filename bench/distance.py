@@ -1,0 +1,115 @@
+"""Reads and writes on servers that are far from each other, beside the round trip between them."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import pathlib
+import random
+import select
+import socket
+import statistics
+import time
+from collections.abc import Iterator, Sequence
+
+from distant_line import distant_ports
+from redis_benchmark import CLIENTS
+from servers import WAIT, Client, Cluster
+from tables import table
+
+ROUND_TRIPS_MS = (2, 10, 60)
+RATE = 500  # requests a second of independent clients
+CONNECTIONS = 200  # more than their open requests
+FLOOR = "`PING` over such a line"
+SET, GET = ("SET", "key", "x" * 256), ("GET", "absent")
+
+
+@dataclasses.dataclass(frozen=True)
+class Load:
+    name: str
+    words: tuple[str, ...]
+    at: str  # a field of Ports
+    waits: bool = False  # each client sends again when it has its reply
+
+
+@dataclasses.dataclass(frozen=True)
+class Ports:
+    leader: int
+    follower: int
+    distant_leader: int
+
+
+LOADS = (Load(FLOOR, ("PING",), "distant_leader"),
+         Load("`SET`", SET, "leader"), Load("`GET`", GET, "leader"),
+         Load("`SET` at a follower", SET, "follower"), Load("`GET` at a follower", GET, "follower"),
+         Load(f"`SET`, {CLIENTS} clients that wait", SET, "leader", waits=True),
+         Load(f"`GET`, {CLIENTS} clients that wait", GET, "leader", waits=True))
+
+
+@contextlib.contextmanager
+def distant_servers(program: pathlib.Path, folder: pathlib.Path, round_trip: float) -> Iterator[Ports]:
+    with contextlib.closing(Cluster(program, folder, 3)) as cluster:
+        members = cluster.members
+        with distant_ports([port for one in members for port in (one.peers, one.clients)], round_trip) as far:
+            cluster.members = [one._replace(peers=port) for one, port in zip(members, far[::2], strict=True)]
+            for one in members:
+                cluster.start(one.name, "--peer-listen", f"127.0.0.1:{one.peers}")
+            for process in cluster.running.values():
+                process.wait_line("ready")
+            leader = [one.name for one in members].index(cluster.wait_leader())
+            yield Ports(members[leader].clients, members[leader - 1].clients, far[1::2][leader])
+
+
+def times_of(load: Load, port: int, seconds: float) -> list[float]:
+    """Of each request, in seconds. Independent clients send at random moments, and count from these."""
+    request, draw = Client.encode(load.words), random.Random(1)
+    with contextlib.ExitStack() as opened:
+        clients = [opened.enter_context(contextlib.closing(Client(port)))
+                   for _ in range(CLIENTS if load.waits else CONNECTIONS)]
+        clients[-1]("PING")  # all of them are accepted now
+        idle = [client.socket for client in clients]
+        began: dict[socket.socket, float] = {}
+        times = []
+        due = time.monotonic()
+        end = due + seconds
+        while due < end or began:
+            now = time.monotonic()
+            due = now if load.waits else due
+            while idle and due <= now and due < end:
+                began[idle[-1]] = due
+                idle.pop().sendall(request)
+                due += 0 if load.waits else draw.expovariate(RATE)
+            limit = max(due - time.monotonic(), 0) if idle and due < end else WAIT
+            answered = select.select(began, [], [], limit)[0] if began or due < end else []
+            if began and not answered and limit == WAIT:
+                raise RuntimeError(f"the server on port {port} was silent for {WAIT} s")
+            for one in answered:
+                if (reply := one.recv(256)) not in (b"+OK\r\n", b"+PONG\r\n", b"$-1\r\n"):
+                    raise RuntimeError(f"the server on port {port} answered {reply!r} to {load.words[0]}")
+                times.append(time.monotonic() - began.pop(one))
+                idle.append(one)
+        return times
+
+
+def cell(turns: Sequence[Sequence[float]]) -> str:
+    percentiles = [statistics.quantiles(times, n=100, method="inclusive") for times in turns]
+    p50, p99 = (1000 * statistics.median(of_turn[at] for of_turn in percentiles) for at in (49, 98))
+    return f"{p50:.1f} / {p99:.1f}"
+
+
+def measure(programs: dict[str, pathlib.Path], folder: pathlib.Path, round_trips_ms: Sequence[int],
+            turns: int, seconds: float) -> str:
+    """`programs`: by the text that follows the round trip in the head of their columns."""
+    columns: dict[str, dict[Load, list[list[float]]]] = {}
+    for milliseconds in round_trips_ms:
+        with contextlib.ExitStack() as running:
+            clusters = {f"{milliseconds} ms{name}": running.enter_context(
+                distant_servers(program, folder / f"{milliseconds}-{number}", milliseconds / 1000))
+                for number, (name, program) in enumerate(programs.items())}
+            columns |= {name: {load: [] for load in LOADS} for name in clusters}
+            for number in range(turns):
+                for load in LOADS:
+                    for name in clusters if number % 2 else reversed(clusters):
+                        columns[name][load].append(times_of(load, getattr(clusters[name], load.at), seconds))
+    return table(("p50 / p99 in ms, by round trip", *columns),
+                 [(load.name, *(cell(column[load]) for column in columns.values())) for load in LOADS])
