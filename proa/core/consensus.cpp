@@ -53,6 +53,7 @@ Effects Consensus::take_effects() {
   if (Leader* leader = leading()) {
     name_cluster(*leader);
     start_read_round(now_, *leader);
+    ask_distant_voters(now_, *leader);
     send_entries(*leader);
     drop_removed_peers(*leader);
   }
@@ -80,7 +81,8 @@ std::optional<IndexRange> Consensus::take_committed() {
 Instant Consensus::deadline() const {
   const Leader* leader = leading();
   if (leader == nullptr) return election_deadline_;
-  Instant earliest = std::min(leader->lease_check_at, read_round_deadline(*leader));
+  Instant earliest = std::min(
+      {leader->lease_check_at, read_round_deadline(*leader), distant_voters_deadline(*leader)});
   for (const Progress& peer : leader->peers) {
     earliest = std::min({earliest, peer.heartbeat_at, peer.idle_append_at});
     if (peer.backoff_until) earliest = std::min(earliest, *peer.backoff_until);

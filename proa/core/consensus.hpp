@@ -59,6 +59,10 @@ class Consensus {
   }
   /// The term of an entry in the log, or of the entry before the first one; absent if unknown.
   std::optional<Term> term_at(LogIndex index) const { return log_.term_at(index); }
+  /// How long the network takes to a majority and back. 0 unless this server leads and its
+  /// majority is distant.
+  Duration distant_round_trip() const;
+  Duration round_trip_to(const PeerId& id) const;  ///< 0 if unknown
   void reload(Instant now, const ReloadableConfig& config);
 
  private:
@@ -201,6 +205,8 @@ class Consensus {
   void ask_last_majority(Instant now, Leader& leader);
   Instant read_round_deadline(const Leader& leader) const;
   void check_read_round(Instant now, Leader& leader);
+  void ask_distant_voters(Instant now, Leader& leader);
+  Instant distant_voters_deadline(const Leader& leader) const;
 
   // membership.cpp: changes of the configuration
   void on(Instant now, const ChangeRequested& requested);

@@ -34,6 +34,9 @@ constexpr int kStandDownTimeouts = 2;
 /// voters are asked if the round is unanswered after this time.
 constexpr Duration kQuickReadRound = std::chrono::milliseconds{2};
 
+/// A distant voter gets so many heartbeats for reads in a round trip. A transport must take 16.
+constexpr std::size_t kReadRoundsPerTrip = 8;
+
 /// For so long after a read, a leader commits only what its own disk has; see advance_commit.
 constexpr Duration kReadsExpected = std::chrono::seconds{5};
 

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "proa/base/detail/round_trip.hpp"
 #include "proa/core/input.hpp"
 #include "proa/model/peer_progress.hpp"
 
@@ -52,12 +53,21 @@ struct Progress {
   Instant heartbeat_at = {};
   Instant idle_append_at = {};
 
+  detail::RoundTrip round_trip = {};  ///< of heartbeats
+  Instant asked_at = {};              ///< when the last heartbeat was sent
+  ReadRound asked_round = {};         ///< the read round of the last heartbeat
+  std::size_t open_heartbeats = 0;
+
   bool has_vote() const { return server.suffrage == Suffrage::voter && !removed_at; }
   /// Also true of a server that has not answered yet, or whose transport drops the header.
   bool may_run_go() const { return !cluster; }
   /// hashicorp/raft sends its id from version 1.3.7 on.
   bool runs_go() const { return may_run_go() && names_itself; }
   bool may_send() const { return !waits_for_driver && !is_in_flight && !backoff_until; }
+
+  void end_heartbeat() {
+    if (open_heartbeats > 0) --open_heartbeats;  // it may have gone to an earlier address
+  }
 
   /// Continues at `from`. The new generation makes the leader ignore replies to earlier requests.
   void start_over(Mode new_mode, LogIndex from, Generation new_generation) {

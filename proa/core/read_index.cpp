@@ -13,6 +13,13 @@ bool has_answered(const Leader& leader, const Progress& peer) {
   return leader.heartbeat_round <= peer.acknowledged_round;
 }
 
+/// When a voter gets a heartbeat for the newest reads, although an earlier round is unanswered.
+Instant next_read_heartbeat(const Leader& leader, const Progress& peer) {
+  const bool lacks_round = peer.has_vote() && peer.asked_round < leader.reads.newest();
+  if (!lacks_round || peer.open_heartbeats > kReadRoundsPerTrip) return Instant::never();
+  return peer.asked_at + detail::gap_between(kReadRoundsPerTrip, peer.round_trip.shortest());
+}
+
 }  // namespace
 
 /// A linearizable read without a log entry (thesis §6.4): it sees all entries that are committed
@@ -103,6 +110,22 @@ void Consensus::check_read_round(Instant now, Leader& leader) {
   for (Progress& peer : leader.peers) {
     if (peer.has_vote() && !has_answered(leader, peer)) send_heartbeat(now, leader, peer);
   }
+}
+
+/// With one round at a time, a read would wait for up to two round trips.
+void Consensus::ask_distant_voters(Instant now, Leader& leader) {
+  if (now < distant_voters_deadline(leader)) return;
+  for (Progress& peer : leader.peers) {
+    if (next_read_heartbeat(leader, peer) <= now) send_heartbeat(now, leader, peer);
+  }
+}
+
+Instant Consensus::distant_voters_deadline(const Leader& leader) const {
+  Instant earliest = Instant::never();
+  if (leader.reads.empty() || distant_round_trip() == Duration{}) return earliest;
+  for (const Progress& peer : leader.peers)
+    earliest = std::min(earliest, next_read_heartbeat(leader, peer));
+  return earliest;
 }
 
 }  // namespace proa::core

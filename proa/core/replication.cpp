@@ -81,10 +81,37 @@ void Consensus::check_peer_timers(Instant now, Leader& leader) {
 /// Heartbeats have a channel of their own, so that entries and snapshots do not delay them (paper
 /// §5.2). Their interval is that of hashicorp/raft's heartbeat.
 void Consensus::send_heartbeat(Instant now, Leader& leader, Progress& peer) {
+  peer.asked_at = now;
+  peer.asked_round = leader.reads.round_to_send();
+  ++peer.open_heartbeats;
   send(peer.server.id,
        AppendEntriesRequest{.term = leader.term, .leader = options_.self, .heartbeat = true},
-       {.term = leader.term, .round = leader.reads.round_to_send(), .kind = SentKind::heartbeat});
+       {.term = leader.term, .round = peer.asked_round, .kind = SentKind::heartbeat});
   peer.heartbeat_at = now + random_.timeout(options_.heartbeat_timeout / 10);
+}
+
+Duration Consensus::round_trip_to(const PeerId& id) const {
+  const Leader* leader = leading();
+  if (leader == nullptr) return {};
+  const auto peer = std::ranges::find_if(
+      leader->peers, [&](const Progress& known) { return known.server.id == id; });
+  return peer == leader->peers.end() ? Duration{} : peer->round_trip.shortest();
+}
+
+/// A majority needs the round trip of a peer if the nearer peers are too few.
+Duration Consensus::distant_round_trip() const {
+  Duration needed = {};
+  const Leader* leader = leading();
+  if (leader == nullptr) return needed;
+  for (const Progress& peer : leader->peers) {
+    const Duration time = peer.round_trip.shortest();
+    if (time <= needed || !detail::is_distant(time)) continue;
+    const auto is_nearer = [time](const Progress& other) {
+      return !other.is_unreachable && other.round_trip.shortest() < time;
+    };
+    if (!quorum(*leader).meets(true, is_nearer)) needed = time;
+  }
+  return needed;
 }
 
 bool Consensus::has_entries_for(const Progress& peer) const {
@@ -165,6 +192,7 @@ void Consensus::on(Instant now, const RequestFailed& failed) {
   if (leader == nullptr || failed.what.term != leader->term) return;
   if (failed.what.kind == SentKind::heartbeat) {
     if (Progress* peer = leader->find(failed.to)) {
+      peer->end_heartbeat();
       if (!std::exchange(peer->is_unreachable, true)) {
         effects_.events.emplace_back(
             HeartbeatFailed{.peer = failed.to, .last_contact_age = now - peer->last_contact});
@@ -203,19 +231,21 @@ void Consensus::on(Instant now, const Replied<AppendEntriesReply>& replied) {
   if (is_newer(reply.term)) return adopt_newer_term(now, reply.term);
   Leader* leader = leading();
   if (leader == nullptr || replied.what.term != leader->term) return;
+  Progress* peer = leader->find(replied.from);
+  if (peer == nullptr) return;
+  if (replied.what.kind == SentKind::heartbeat) peer->end_heartbeat();
   // The peer did not follow this leader when it began to answer.
   if (reply.term != leader->term) {
     if (replied.what.kind == SentKind::append) append_failed(now, replied.from, replied.what);
     return;
   }
-  Progress* peer = leader->find(replied.from);
-  if (peer == nullptr) return;
 
   peer->cluster = reply.header.cluster;
   peer->names_itself = !reply.header.server.value.empty();
   peer->last_log = reply.last_log;
   if (replied.what.kind == SentKind::heartbeat) {
     constexpr std::uint64_t kBusyLagMax = 65536;  // as many entries as a leader takes by default
+    peer->round_trip.add(replied.what.sent_at, now);
     peer->applied_index = reply.applied;
     const IndexRange unapplied{.first = next(reply.applied), .last = reply.last_log};
     peer->still_applies = !peer->may_run_go() && unapplied.size() > kBusyLagMax;

@@ -12,6 +12,8 @@ namespace {
 
 /// Beyond it, reads wait and share the next read index.
 constexpr std::size_t kReadIndexesMax = 4;
+/// If the answers take long, so many more are spread over that time.
+constexpr std::size_t kReadIndexesPerTrip = 16;
 
 bool is_change(const Call& call) { return std::holds_alternative<ChangeCall>(call); }
 
@@ -70,8 +72,9 @@ void CallForwarder::send(const std::optional<Server>& leader, Term term) {
         reads.push_back(std::move(request));
       }
     }
-    if (read_indexes_ >= kReadIndexesMax) {
+    if (const Instant next = next_read_index(); now < next) {
       waiting_ = std::move(reads);
+      if (!waiting_.empty()) timer_.arm(next);
     } else if (!reads.empty()) {
       ask_read_index(std::move(reads), term);
     }
@@ -108,19 +111,27 @@ std::uint64_t CallForwarder::keep(Requests requests) {
   return last_id_;
 }
 
+Instant CallForwarder::next_read_index() const {
+  if (read_indexes_ < kReadIndexesMax) return {};
+  if (read_indexes_ >= kReadIndexesMax + kReadIndexesPerTrip) return Instant::never();
+  return asked_at_ + detail::gap_between(kReadIndexesPerTrip, round_trip_.shortest());
+}
+
 void CallForwarder::ask_read_index(Requests reads, Term term) {
-  const Duration limit = std::max(reads.front().deadline - runtime_->now(), kAnswerWaitMin);
+  asked_at_ = runtime_->now();
+  const Duration limit = std::max(reads.front().deadline - asked_at_, kAnswerWaitMin);
   for (Request& read : reads)
     read.leader_term = term;
   ++read_indexes_;
-  around_.leader.read_index(
-      around_.core.commit_index(), limit,
-      lifetime_.guard([this, id = keep(std::move(reads))](Result<LogIndex> index) {
-        --read_indexes_;
-        // A read has no effect, so it can always be repeated.
-        if (!index) index.error().outcome = Outcome::not_executed;
-        on_answer(id, std::move(index));
-      }));
+  around_.leader.read_index(around_.core.commit_index(), limit,
+                            lifetime_.guard([this, id = keep(std::move(reads)),
+                                             sent = asked_at_](Result<LogIndex> index) {
+                              --read_indexes_;
+                              if (index) round_trip_.add(sent, runtime_->now());
+                              // A read has no effect, so it can always be repeated.
+                              if (!index) index.error().outcome = Outcome::not_executed;
+                              on_answer(id, std::move(index));
+                            }));
 }
 
 void CallForwarder::send_change(Request change) {

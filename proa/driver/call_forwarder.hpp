@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "proa/base/detail/round_trip.hpp"
 #include "proa/core/consensus.hpp"
 #include "proa/driver/deadline_timer.hpp"
 #include "proa/driver/lane_task.hpp"
@@ -53,6 +54,7 @@ class CallForwarder {
 
   void take_back();
   void fail_overdue(Instant now, const std::optional<Server>& leader);
+  Instant next_read_index() const;
   void ask_read_index(Requests reads, Term term);
   void send_change(Request change);
   std::uint64_t keep(Requests requests);
@@ -70,6 +72,8 @@ class CallForwarder {
   std::multimap<LogIndex, Requests> answered_;  ///< until that index is known here as committed
   std::size_t open_calls_ = 0;                  ///< in asked_ and answered_
   std::size_t read_indexes_ = 0;                ///< unanswered
+  Instant asked_at_ = {};                       ///< for the last read index
+  detail::RoundTrip round_trip_ = {};           ///< of a read index
   std::uint64_t last_id_ = 0;
   Instant pause_until_ = {};
   Error last_refusal_ = refusal(Errc::not_leader, "no leader is known");

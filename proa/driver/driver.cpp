@@ -491,7 +491,8 @@ ResourceUse Driver::resource_use() const {
           .fsm_tasks = applier_.fsm_tasks(),
           .open_requests = requests_.size(),
           .links = links_.size(),
-          .requests_on_a_link = links_.most_unanswered()};
+          .requests_on_a_link = links_.most_unanswered(),
+          .has_distant_rounds = proposer_.overlaps_rounds()};
 }
 
 }  // namespace proa::driver

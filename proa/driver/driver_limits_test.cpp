@@ -238,5 +238,35 @@ TEST_F(DriverOfAServer, WritesASmallerRoundOnTheLogLaneWhileWritesAreSlow) {
   EXPECT_TRUE(uses_lane(bytes));
 }
 
+// Each burst would cost a server of hashicorp/raft a sync.
+TEST_F(DriverOfAServer, SendsFurtherBurstsToADistantPeerOnlyWhileItKeepsPace) {
+  become_leader();
+  accept_append("c");
+  const auto answer_heartbeats_after = [this](Duration time) {
+    for (const char* name : {"b", "c"})
+      run_until([&] { return !transport->peers[name]->control.empty(); });
+    run_for(time);
+    for (const char* name : {"b", "c"}) {
+      while (!transport->peers[name]->control.empty())
+        answer(name, Channel::control, AppendEntriesReply{.term = {2}, .success = true});
+      while (!transport->peers[name]->append.empty())
+        accept_append(name);
+    }
+    settle();
+  };
+  for (const Instant end = scheduler.now() + 5s; scheduler.now() < end;)
+    answer_heartbeats_after(10ms);
+
+  std::vector<std::size_t> to_c;
+  for (int round = 0; round < 8; ++round) {
+    propose();
+    run_for(5ms);
+    accept_append("b");
+    settle();
+    to_c.push_back(transport->peers["c"]->append.size());
+  }
+  EXPECT_EQ(to_c, (std::vector<std::size_t>{1, 2, 3, 4, 4, 4, 4, 4}));
+}
+
 }  // namespace
 }  // namespace proa::driver

@@ -110,14 +110,22 @@ void PeerLink::append(const core::SendEntries& entries) {
   reads_.reset();
   EntryView unsent = std::exchange(unsent_, {});
   const bool reads_log = entries.entries.first < around_.log_cache.first_index();
-  if (bursts_ >= (reads_log ? kBurstsFromLogMax : kBurstsMax))
-    return wait_for_room(entries.generation);
+  if (!may_send_burst(reads_log)) return wait_for_room(entries.generation);
   if (std::optional<EntryView> view = around_.log_cache.view(entries.entries)) {
     return send_burst(entries, std::move(*view));
   }
   const bool is_read = !unsent.empty() && unsent.first_index() == entries.entries.first &&
                        unsent.last_index() <= entries.entries.last;
   is_read ? send_read(entries, std::move(unsent)) : read(entries);
+}
+
+/// While rounds overlap, a peer gets more bursts if it keeps pace: the earlier ones are under way.
+bool PeerLink::may_send_burst(bool reads_log) {
+  if (bursts_ < (reads_log ? kBurstsFromLogMax : kBurstsMax)) return true;
+  if (reads_log || bursts_ >= kDistantBurstsMax) return false;
+  if (around_.core.distant_round_trip() == Duration{}) return false;
+  const Duration waited = parts_.runtime->now() - outstanding(Channel::append).front().sent.sent_at;
+  return waited < 2 * around_.core.round_trip_to(id_);
 }
 
 void PeerLink::send_read(const core::SendEntries& entries, EntryView view) {

@@ -8,6 +8,7 @@
 #include "proa/base/metrics.hpp"
 #include "proa/core/consensus.hpp"
 #include "proa/driver/log_cache.hpp"
+#include "proa/driver/proposal_batcher.hpp"
 #include "proa/driver/snapshot_sender.hpp"
 #include "proa/driver/snapshot_taker.hpp"
 #include "proa/driver/turn.hpp"
@@ -35,6 +36,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   /// A burst is a run of AppendEntries requests sent in one go. At most this many wait for their
   /// replies; later entries wait, and are then sent together.
   static constexpr std::size_t kBurstsMax = 2;
+  /// The same for distant servers: the open rounds, and after each a request with its commit.
+  static constexpr std::size_t kDistantBurstsMax = 2 * ProposalBatcher::kOpenRoundsMax;
   /// A read of the log fills one request. With fewer of them under way than fit into the window, a
   /// peer would never catch up with those that get whole rounds.
   static constexpr std::size_t kBurstsFromLogMax = 4;
@@ -88,6 +91,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
                        LogPosition last);
   void read(const core::SendEntries& entries);
   void on_read(const core::SendEntries& entries, Result<EntryView> view);
+  bool may_send_burst(bool reads_log);
   void wait_for_room(core::Generation generation);
   void retry_append();
   std::deque<Outstanding>& outstanding(Channel channel) {

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 
+#include "proa/base/detail/round_trip.hpp"
+
 namespace proa::driver {
 
 /// A second round waits for a third of the load, so that it is worth its syncs.
 std::size_t ProposalBatcher::proposals_min(Instant now) const {
   if (uncommitted_.empty()) return expected_ > 0 && now < pause_ends_ ? expected_ : 1;
+  if (next_overlap() <= now) return 1;
   if (uncommitted_.size() > 1 || !splitting_.splits()) return kNoRound;
   return std::max<std::size_t>(splitting_.load() / 3, 1);
 }
@@ -25,6 +28,27 @@ void ProposalBatcher::cancel_pause() {
   pause_ends_ = Instant::never();
 }
 
+/// Beyond its round trip, the last round has waited for disks, processors or a narrow line. Rounds
+/// that follow each other sooner would only wait there.
+Instant ProposalBatcher::next_overlap() const {
+  if (!detail::is_distant(round_trip_) || uncommitted_.empty()) return Instant::never();
+  const Duration gap =
+      std::max(detail::gap_between(kRoundsPerTrip, round_trip_), last_round_time_ - round_trip_);
+  const bool has_room = open() < kOpenRoundsMax && uncommitted_bytes() < sizes_.round_bytes;
+  return has_room && gap <= round_trip_ / 2 ? uncommitted_.back().began + gap : Instant::never();
+}
+
+bool ProposalBatcher::overlaps() const {
+  return std::ranges::any_of(uncommitted_, &Round::overlaps);
+}
+
+std::size_t ProposalBatcher::uncommitted_bytes() const {
+  std::size_t bytes = 0;
+  for (const Round& round : uncommitted_)
+    bytes += round.bytes;
+  return bytes;
+}
+
 void ProposalBatcher::on_waiting(std::size_t proposals) {
   for (const Round& round : uncommitted_)
     proposals += round.commands;
@@ -34,19 +58,22 @@ void ProposalBatcher::on_waiting(std::size_t proposals) {
 void ProposalBatcher::on_round(Instant now, std::size_t commands, LogIndex last,
                                std::size_t bytes) {
   end_pause(commands);
-  uncommitted_.push_back({.began = now, .commands = commands, .bytes = bytes, .last = last});
+  uncommitted_.push_back({.began = now,
+                          .commands = commands,
+                          .bytes = bytes,
+                          .last = last,
+                          .overlaps = next_overlap() <= now});
 }
 
 void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size_t waiting,
                                    std::size_t waiting_bytes) {
-  std::size_t open_bytes = waiting_bytes;
-  for (const Round& round : uncommitted_)
-    open_bytes += round.bytes;
+  const std::size_t open_bytes = uncommitted_bytes() + waiting_bytes;
   std::size_t committed = 0;
   while (!uncommitted_.empty() && uncommitted_.front().last <= commit_index) {
     const Round& round = uncommitted_.front();
+    last_round_time_ = now - round.began;
     round_time_ =
-        round_time_ == Duration{} ? now - round.began : (round_time_ * 7 + (now - round.began)) / 8;
+        round_time_ == Duration{} ? last_round_time_ : (round_time_ * 7 + last_round_time_) / 8;
     committed += round.commands;
     const Trials::Round measured = {.began = round.began, .commands = round.commands};
     if (!splitting_.splits()) pausing_.on_committed(measured, now);  // split rounds rarely pause
@@ -60,7 +87,7 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
 
 void ProposalBatcher::on_lost_leadership() {
   uncommitted_.clear();
-  splitting_ = RoundSplitting{split_commands_};
+  splitting_ = RoundSplitting{sizes_.split_commands};
   pausing_ = {};
   cancel_pause();
 }

@@ -15,14 +15,19 @@ namespace proa::driver {
 /// with RoundSplitting; proposals that come meanwhile form the next round. With several callers,
 /// the next round waits a short time for as many new proposals as the last had, because callers
 /// often send again at once (RoundPausing). Without that pause, callers on other threads would fall
-/// into two alternating half-size rounds. Threads: the loop.
+/// into two alternating half-size rounds. Between distant servers a round mostly waits for the
+/// network, so further rounds begin meanwhile. Threads: the loop.
 class ProposalBatcher {
  public:
   static constexpr std::size_t kNoRound = SIZE_MAX;
   /// A pause lasts until the callers have sent, but at most half as long as a round.
   static constexpr Duration kPauseMax = std::chrono::milliseconds{2};
+  /// So many rounds may begin in a round trip to distant servers.
+  static constexpr std::size_t kRoundsPerTrip = 16;
+  /// A round also lasts for a write, which is at most as long as the time between two rounds.
+  static constexpr std::size_t kOpenRoundsMax = kRoundsPerTrip + 2;
 
-  explicit ProposalBatcher(const RoundSizes& sizes) : split_commands_(sizes.split_commands) {}
+  explicit ProposalBatcher(const RoundSizes& sizes) : sizes_(sizes) {}
 
   /// The number of waiting proposals that a round needs; kNoRound: none may begin.
   std::size_t proposals_min(Instant now) const;
@@ -33,6 +38,9 @@ class ProposalBatcher {
   Instant pause();
   /// The next round may begin with any number of proposals.
   void cancel_pause();
+  /// From this time on a round may begin beside the uncommitted ones, since the servers are
+  /// distant.
+  Instant next_overlap() const;
 
   /// So many proposals are in no round yet.
   void on_waiting(std::size_t proposals);
@@ -40,8 +48,12 @@ class ProposalBatcher {
   /// `waiting`: the proposals in the inbox.
   void on_committed(Instant now, LogIndex commit_index, std::size_t waiting = 0,
                     std::size_t waiting_bytes = 0);
+  /// core::Consensus::distant_round_trip()
+  void set_round_trip(Duration round_trip) { round_trip_ = round_trip; }
   void on_lost_leadership();
   bool splits() const { return splitting_.splits(); }
+  /// An uncommitted round has begun by next_overlap().
+  bool overlaps() const;
   std::size_t open() const { return uncommitted_.size(); }
 
  private:
@@ -50,15 +62,19 @@ class ProposalBatcher {
     std::size_t commands = 0;
     std::size_t bytes = 0;
     LogIndex last = {};
+    bool overlaps = false;
   };
+  std::size_t uncommitted_bytes() const;
   void begin_pause(Instant now, std::size_t expected);
   void end_pause(std::size_t commands);
 
   std::deque<Round> uncommitted_;
-  std::size_t split_commands_;
-  RoundSplitting splitting_{split_commands_};
+  RoundSizes sizes_;
+  RoundSplitting splitting_{sizes_.split_commands};
   RoundPausing pausing_;
   Duration round_time_ = {};  ///< moving average
+  Duration last_round_time_ = Duration::max();
+  Duration round_trip_ = {};
   std::size_t expected_ = 0;  ///< commands that the pause waits for; 0: there is no pause
   Instant pause_ends_ = Instant::never();
   bool paused_ = false;

@@ -117,6 +117,50 @@ TEST_F(RoundsOfALeader, AreSplitForTheBytesInTheLogAndInTheInboxTogether) {
   EXPECT_EQ(batcher.proposals_max(), 1U);
 }
 
+TEST_F(RoundsOfALeader, OverlapEverySixteenthOfADistantRoundTrip) {
+  batcher.set_round_trip(32ms);
+  round(1, 33ms);
+  batcher.on_round(now, 1, last + 1);
+  EXPECT_FALSE(batcher.overlaps());
+  EXPECT_EQ(batcher.next_overlap(), now + 2ms);
+  EXPECT_EQ(batcher.proposals_min(now + 1999us), ProposalBatcher::kNoRound);
+  EXPECT_EQ(batcher.proposals_min(now + 2ms), 1U);
+  batcher.on_round(now + 3ms, 1, last + 2);
+  EXPECT_TRUE(batcher.overlaps());
+  EXPECT_EQ(batcher.next_overlap(), now + 5ms);
+}
+
+// A server of hashicorp/raft syncs each request by itself, so further ones would queue up there.
+TEST_F(RoundsOfALeader, OverlapNoFasterThanTheDisksWrite) {
+  batcher.set_round_trip(32ms);
+  for (const auto& [disks, overlap] : {std::pair{16ms, true}, {17ms, false}, {5ms, true}}) {
+    round(1, 32ms + disks);
+    batcher.on_round(now, 1, last = last + 1);
+    EXPECT_EQ(batcher.next_overlap(), overlap ? now + disks : Instant::never());
+  }
+}
+
+TEST_F(RoundsOfALeader, DoNotOverlapBetweenNearServers) {
+  batcher.set_round_trip(999us);
+  round(1, 1ms);
+  batcher.on_round(now, 1, last + 1);
+  EXPECT_EQ(batcher.next_overlap(), Instant::never());
+}
+
+TEST_F(RoundsOfALeader, OverlapOnlyUpToTheirLimits) {
+  batcher.set_round_trip(32ms);
+  round(1, 33ms);
+  for (; batcher.proposals_min(now) == 1 && batcher.open() < 100; now = now + 2ms)
+    batcher.on_round(now, 1, last = last + 1);
+  EXPECT_EQ(batcher.open(), ProposalBatcher::kOpenRoundsMax);
+
+  round(1, 33ms);
+  batcher.on_round(now, 1, last + 1, RoundSizes{}.round_bytes - 1);
+  EXPECT_NE(batcher.next_overlap(), Instant::never());
+  batcher.on_round(now + 2ms, 1, last + 2, 1);
+  EXPECT_EQ(batcher.next_overlap(), Instant::never());
+}
+
 TEST_F(RoundsOfALeader, StartAfreshWhenLeadershipIsLost) {
   batcher.on_round(now, 3, {7});
   batcher.on_lost_leadership();

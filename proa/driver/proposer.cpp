@@ -21,6 +21,7 @@ Proposer::Proposer(ProposerParts parts, Surroundings around)
 void Proposer::propose(Instant now) {
   if (batcher_.open() > 0) {
     const Inbox::Held waiting = parts_.inbox->held();
+    batcher_.set_round_trip(around_.core.distant_round_trip());
     batcher_.on_committed(now, around_.core.commit_index(), waiting.proposals, waiting.bytes);
     if (waiting.bytes >= parts_.sizes.round_bytes) batcher_.cancel_pause();
   }
@@ -38,6 +39,7 @@ void Proposer::propose(Instant now) {
     return refuse_for_full_disk(now);
   if (!submitted_.empty()) return step_proposals();
   if (wanted > 1 && may_begin_round) pause_.arm(batcher_.pause());
+  if (const Instant overlap = batcher_.next_overlap(); now < overlap) pause_.arm(overlap);
 }
 
 bool Proposer::fits_on_disk() const {

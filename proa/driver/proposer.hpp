@@ -64,6 +64,7 @@ class Proposer {
 
   std::size_t open_rounds() const { return batcher_.open(); }
   bool splits_rounds() const { return batcher_.splits(); }
+  bool overlaps_rounds() const { return batcher_.overlaps(); }
   RoundTimes& times() { return times_; }
 
  private:

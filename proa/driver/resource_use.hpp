@@ -29,6 +29,7 @@ struct ResourceUse {
   std::size_t open_requests = 0;  ///< from them, without an answer yet
   std::size_t links = 0;
   std::size_t requests_on_a_link = 0;  ///< unanswered, on the link with most of them
+  bool has_distant_rounds = false;     ///< ProposalBatcher::overlaps()
 };
 
 }  // namespace proa::driver

@@ -7,6 +7,7 @@
 namespace proa::server {
 namespace {
 
+using namespace std::chrono_literals;
 using ::proa::testing::Scheduler;
 using ::proa::testing::SimRuntime;
 /// Number of the read and the index it got; 0 for an error.
@@ -24,6 +25,15 @@ struct ReadIndexBatcherTest : ::testing::Test {
   void settle() {
     while (scheduler.run_next()) {
     }
+  }
+  /// Answers a first read after this time.
+  void begin_with(Duration round_trip) {
+    request(0);
+    scheduler.after(round_trip, 0, [] {});
+    settle();
+    answer(0, LogIndex{1});
+    calls.clear();
+    answers.clear();
   }
   void answer(std::size_t call, Result<LogIndex> index) {
     Fn<void()> task = [&] { std::exchange(calls[call], {})(std::move(index)); };
@@ -88,6 +98,45 @@ TEST_F(ReadIndexBatcherTest, TheNextRoundWaitsForHalfOfTheCallersButNotLong) {
     EXPECT_EQ(has_waited, callers_that_return == 1);
     answer(1, LogIndex{8});
   }
+}
+
+TEST_F(ReadIndexBatcherTest, RoundsOverlapBetweenDistantServers) {
+  begin_with(160ms);
+  request(1);
+  settle();
+  const Instant first = asked_at;
+  request(2);
+  request(3);
+  settle();
+  ASSERT_EQ(calls.size(), 2U);
+  EXPECT_GT(asked_at - first, 9ms);
+  EXPECT_LT(asked_at - first, 11ms);
+  request(4);
+  answer(1, LogIndex{9});
+  answer(0, LogIndex{7});
+  EXPECT_EQ(answers, (Answers{{2, 9}, {3, 9}, {1, 7}}));
+  answer(2, LogIndex{11});
+  EXPECT_EQ(answers.back(), (Answers::value_type{4, 11}));
+}
+
+TEST_F(ReadIndexBatcherTest, OnlyALimitedNumberOfRoundsOverlap) {
+  begin_with(160ms);
+  for (int read = 0; read < 30; ++read) {
+    request(read);
+    settle();
+  }
+  EXPECT_EQ(calls.size(), ReadIndexBatcher::kRoundsPerTrip + 1);
+  answer(0, LogIndex{7});
+  EXPECT_EQ(calls.size(), ReadIndexBatcher::kRoundsPerTrip + 2);
+}
+
+TEST_F(ReadIndexBatcherTest, RoundsDoNotOverlapBetweenNearServers) {
+  begin_with(500us);
+  for (int read = 0; read < 2; ++read) {
+    request(read);
+    settle();
+  }
+  EXPECT_EQ(calls.size(), 1U);
 }
 
 TEST_F(ReadIndexBatcherTest, AnErrorFailsEveryReadThatSharesTheRequest) {

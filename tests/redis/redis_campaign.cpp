@@ -63,6 +63,7 @@ testing::SimClusterOptions cluster_options(Random& random) {
   options.config.snapshot_interval = random.percent(50) ? Duration{500ms} : Duration{5s};
   options.config.trailing_logs = random.below(50);
   options.network.delay_max = random.percent(50) ? Duration{500us} : Duration{8ms};
+  if (random.percent(50) && options.network.delay_max == 8ms) options.network.delay_min = 7ms;
   options.network.spike_permille = random.below(20);
   options.network.loss_permille = random.below(4);
   options.short_io_percent = random.percent(50) ? 30 : 0;

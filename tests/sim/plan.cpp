@@ -54,6 +54,10 @@ void draw_use(Choices random, Plan& plan) {
   plan.cluster.config.forward_to_leader = forwards && plan.cluster.wire == testing::Wire::bytes;
   plan.cluster.small_rounds = random.percent(30);
   plan.cluster.late_checks = random.percent(50);
+  if (random.percent(15)) {  // distant servers
+    plan.cluster.network.delay_min = 7ms;
+    plan.cluster.network.delay_max = 8ms;
+  }
 }
 
 }  // namespace

@@ -121,6 +121,7 @@ const char* name_of(Sometimes condition) {
       "transfer refused",
       "change based on an old one",
       "rounds overlapped",
+      "rounds to distant servers overlapped",
   };
   static_assert(kNames.back() != nullptr, "one name for each");
   return at(kNames, condition);

@@ -59,6 +59,8 @@ TEST_F(ResourcesOfAServer, ExceedALimitWithOneMore) {
   EXPECT_EQ(beyond({.open_rounds = 2}), "2 rounds that are not committed, at most 1");
   EXPECT_EQ(beyond({.open_rounds = 3, .splits_rounds = true}),
             "3 rounds that are not committed, at most 2");
+  EXPECT_EQ(beyond({.open_rounds = 19, .has_distant_rounds = true}),
+            "19 rounds that are not committed, at most 18");
   EXPECT_EQ(beyond({.open_calls = 65538}), "65538 open calls, at most 65537");
   EXPECT_EQ(beyond({.running_queries = 1025}), "1025 queries with the state machine, at most 1024");
   EXPECT_EQ(beyond({.applied_waits = 131073}),

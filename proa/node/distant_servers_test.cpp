@@ -1,0 +1,71 @@
+#include <algorithm>
+
+#include "proa/node/detail/cluster_fixture_test.hpp"
+
+namespace proa {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration kRoundTrip = 80ms;
+
+/// Three servers, whose callers do not wait for each other. All times are simulated.
+struct DistantServers : SimulatedServers {
+  void SetUp() override {
+    found({.adjust = [](testing::SimClusterOptions& options) {
+      options.wire = testing::Wire::bytes;
+      options.config.forward_to_leader = true;
+      options.network.delay_min = options.network.delay_max = kRoundTrip / 2;
+      options.disk.sync_max = 500us;
+    }});
+    leader = wait_for_leader();
+    add(follower(leader), 1);
+    EXPECT_TRUE(await(raft(follower(leader)).read_index()));
+    run_for(1s);
+  }
+  /// Of calls that begin every millisecond, during ten round trips.
+  template <class Call>
+  Duration longest(Call call) {
+    for (int number = 0; number < 800; ++number) {
+      ++open;
+      call().then([this, began = cluster->scheduler().now()](const auto& result) {
+        --open;
+        EXPECT_TRUE(result);
+        longest_time = std::max(longest_time, cluster->scheduler().now() - began);
+      });
+      run_for(1ms);
+    }
+    EXPECT_TRUE(run_until([this] { return open == 0; }));
+    return longest_time;
+  }
+  Duration longest_command(std::size_t at) {
+    return longest([&] { return raft(at).apply(bytes_of(std::int64_t{1})); });
+  }
+  Duration longest_read(std::size_t at) {
+    return longest([&] { return raft(at).read_index(); });
+  }
+
+  std::size_t leader = 0;
+  std::size_t open = 0;
+  Duration longest_time = {};
+};
+INSTANTIATE_TEST_SUITE_P(LanesInlineAndNot, DistantServers, ::testing::Range<std::uint64_t>(1, 4));
+
+TEST_P(DistantServers, CommitEachCommandInLittleMoreThanARoundTrip) {
+  EXPECT_LT(longest_command(leader), kRoundTrip * 6 / 5);
+}
+
+TEST_P(DistantServers, ConfirmEachReadInLittleMoreThanARoundTrip) {
+  EXPECT_LT(longest_read(leader), kRoundTrip * 6 / 5);
+}
+
+TEST_P(DistantServers, TakeOneMoreRoundTripForACommandOfAFollower) {
+  EXPECT_LT(longest_command(follower(leader)), kRoundTrip * 11 / 5);
+}
+
+TEST_P(DistantServers, TakeOneMoreRoundTripForAReadOfAFollower) {
+  EXPECT_LT(longest_read(follower(leader)), kRoundTrip * 12 / 5);
+}
+
+}  // namespace
+}  // namespace proa
