@@ -200,6 +200,8 @@ class Consensus {
   // read_index.cpp: linearizable reads
   void on(Instant now, const ReadRequested& requested);
   ReadRound confirmed_round(const Leader& leader) const;
+  bool is_confirmed(const Leader& leader, const Confirmation& by) const;
+  bool knows_read_index(const Leader& leader) const;
   void confirm_reads();
   void start_read_round(Instant now, Leader& leader);
   void ask_last_majority(Instant now, Leader& leader);

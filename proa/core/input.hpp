@@ -95,6 +95,12 @@ struct ChangeRequested {
   LogIndex based_on = {};  ///< index of the expected latest configuration; 0: any
 };
 
+/// A follower forwards a read, and had this term after the read began.
+struct Confirmation {
+  ServerId follower = {};
+  Term term = {};
+};
+
 /// A linearizable read (thesis §6.4). With `verify_only` the caller only asks whether this server
 /// still leads. With `unconfirmed` no majority is asked.
 struct ReadRequested {
@@ -102,6 +108,7 @@ struct ReadRequested {
   bool verify_only = false;
   bool unconfirmed = false;
   bool for_follower = false;  ///< the follower waits for its own state machine
+  std::optional<Confirmation> confirmed_by = {};
 };
 
 /// A user founds a cluster on this running server, as bootstrap_cluster does before the start.

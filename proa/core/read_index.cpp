@@ -29,7 +29,9 @@ void Consensus::on(Instant now, const ReadRequested& requested) {
   if (leader == nullptr) return fail_proposal(requested.id, 1, not_leader());
   const bool reads_here = !requested.verify_only && !requested.for_follower;
   if (reads_here) leader->reads_until = now + kReadsExpected;
-  if (requested.unconfirmed && leader->first_index <= commit_index_) {
+  const bool needs_no_round = requested.confirmed_by && knows_read_index(*leader) &&
+                              is_confirmed(*leader, *requested.confirmed_by);
+  if (needs_no_round || (requested.unconfirmed && leader->first_index <= commit_index_)) {
     effects_.complete.push_back({.first = requested.id, .index = commit_index_});
     return;
   }
@@ -47,17 +49,27 @@ ReadRound Consensus::confirmed_round(const Leader& leader) const {
   return quorum(leader).reached(leader.reads.newest(), &Progress::acknowledged_round);
 }
 
+/// The follower's request says what its reply to a heartbeat would say: when the read began, it
+/// knew no later term. If the two servers are a majority, no later leader had been elected.
+bool Consensus::is_confirmed(const Leader& leader, const Confirmation& by) const {
+  const auto has_asked = [&](const Progress& peer) { return peer.server.id == by.follower; };
+  return by.term == leader.term && quorum(leader).meets(true, has_asked);
+}
+
+/// While the state machine restores a backup, this server may already show a state that has no
+/// index yet. Afterwards a read must see that snapshot, which the next leader may lack until the
+/// entry after it is committed.
+bool Consensus::knows_read_index(const Leader& leader) const {
+  const bool has_index = !leader.restoring || !leader.restoring->is_stored;
+  const bool has_committed = leader.first_index <= commit_index_ && leader.restored < commit_index_;
+  return has_index && has_committed;
+}
+
 void Consensus::confirm_reads() {
   Leader* leader = leading();
   if (leader == nullptr || leader->reads.empty()) return;
-  // While the state machine restores a backup, this server may already show a state that has no
-  // index yet. Afterwards a read must see that snapshot, which the next leader may lack until the
-  // entry after it is committed.
-  const bool has_index = !leader->restoring || !leader->restoring->is_stored;
-  const bool has_committed =
-      leader->first_index <= commit_index_ && leader->restored < commit_index_;
   for (const Reads::Waiting& read :
-       leader->reads.take_confirmed(confirmed_round(*leader), has_committed && has_index)) {
+       leader->reads.take_confirmed(confirmed_round(*leader), knows_read_index(*leader))) {
     const LogIndex index = read.verify_only ? read.index : std::max(read.index, leader->restored);
     effects_.complete.push_back({.first = read.id, .index = index});
   }

@@ -117,6 +117,51 @@ TEST(ReadIndex, CountsNoReplyToAnEarlierRequest) {
   EXPECT_EQ(done(server).size(), 1U);
 }
 
+/// Whether the read is answered without a round of heartbeats.
+bool is_answered_at_once(Consensus server, const ServerId& follower, Term term = {2}) {
+  server.step(late(),
+              ReadRequested{.id = {7}, .confirmed_by = {{.follower = follower, .term = term}}});
+  const Effects effects = server.take_effects();
+  EXPECT_NE(effects.complete.empty(), beats_in(effects).empty());
+  return effects.complete == std::vector{Completion{.first = {7}, .index = {2}}};
+}
+
+Consensus leader_of(Configuration configuration) {
+  Consensus server = test::server({.configuration = std::move(configuration)});
+  const std::vector<Sent> sent = elect(server);
+  server.step(late(), acknowledged(b, sent.at(0)));
+  server.step(late(), acknowledged(c, sent.at(1)));
+  EXPECT_EQ(server.commit_index(), LogIndex{2});
+  server.take_effects();
+  return server;
+}
+
+TEST(ReadIndex, IsConfirmedByTheRequestOfAFollowerInTheSameTerm) {
+  EXPECT_TRUE(is_answered_at_once(leader(), b));
+  EXPECT_FALSE(is_answered_at_once(leader(), b, Term{1}));
+  EXPECT_FALSE(is_answered_at_once(leader(), b, Term{3}));
+}
+
+TEST(ReadIndex, IsConfirmedByAFollowerOnlyIfBothAreAMajority) {
+  EXPECT_FALSE(is_answered_at_once(leader(), a));
+  EXPECT_FALSE(is_answered_at_once(leader(), d));
+  EXPECT_FALSE(is_answered_at_once(leader_of(voters({a, b, c, d})), b));
+  const Configuration with_nonvoter{{voter(a), voter(b), voter(c), nonvoter(d)}};
+  EXPECT_TRUE(is_answered_at_once(leader_of(with_nonvoter), b));
+  EXPECT_FALSE(is_answered_at_once(leader_of(with_nonvoter), d));
+}
+
+TEST(ReadIndex, IsNotConfirmedByAFollowerBeforeTheIndexIsKnown) {
+  Consensus elected = test::server({});
+  elect(elected);
+  EXPECT_FALSE(is_answered_at_once(std::move(elected), b));
+
+  Consensus restoring = leader();
+  restoring.step(late(), RestoreRequested{.id = {6}, .snapshot_last = {100}});
+  restoring.step(late(), RestoreStored{.id = {6}});
+  EXPECT_FALSE(is_answered_at_once(std::move(restoring), b));
+}
+
 TEST(ReadIndex, AsksNoMajorityIfUnconfirmed) {
   Consensus server = leader();
   server.step(late(), ReadRequested{.id = {7}, .unconfirmed = true});

@@ -123,7 +123,7 @@ void CallForwarder::ask_read_index(Requests reads, Term term) {
   for (Request& read : reads)
     read.leader_term = term;
   ++read_indexes_;
-  around_.leader.read_index(around_.core.commit_index(), limit,
+  around_.leader.read_index(term, around_.core.commit_index(), limit,
                             lifetime_.guard([this, id = keep(std::move(reads)),
                                              sent = asked_at_](Result<LogIndex> index) {
                               --read_indexes_;

@@ -36,6 +36,7 @@ struct VerifyCall {
 /// (thesis §6.4).
 struct ReadIndexCall {
   Promise<LogIndex> promise;
+  std::optional<core::Confirmation> confirmed_by = {};
 };
 
 /// Transfers leadership (thesis §3.10).

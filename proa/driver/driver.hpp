@@ -98,7 +98,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   using OnIndex = Fn<void(Result<LogIndex>)>;
   void apply_for(const FollowerSession& from, ForwardedCommand command, OnApplied done);
   void propose_for(const FollowerSession& from, ForwardedCommand command, OnPlaced done);
-  void read_index_for(const ServerId& follower, LogIndex committed, OnIndex done);
+  void read_index_for(const core::Confirmation& by, LogIndex committed, OnIndex done);
   void change_for(const ServerId& follower, core::ChangeRequested change, OnIndex done);
 
  private:

@@ -90,15 +90,15 @@ void Driver::fail_at_turn_end(Proposal proposal, Error why) {
   });
 }
 
-void Driver::read_index_for(const ServerId& follower, LogIndex committed, OnIndex done) {
-  if (auto why = refusal_for(follower)) return done(fail(*std::move(why)));
+void Driver::read_index_for(const core::Confirmation& by, LogIndex committed, OnIndex done) {
+  if (auto why = refusal_for(by.follower)) return done(fail(*std::move(why)));
   OnIndex checked = [committed, done = std::move(done)](Result<LogIndex> index) mutable {
     if (!index || committed <= *index) return done(std::move(index));
     done(fail(other_data_error("it has committed index " + to_string(committed) + " of " +
                                to_string(*index))));
   };
   note_read();
-  callers_.read_index_for_follower(index_for(follower, committed, std::move(checked)));
+  callers_.read_index_for_follower(by, index_for(by.follower, committed, std::move(checked)));
 }
 
 void Driver::change_for(const ServerId& follower, core::ChangeRequested change, OnIndex done) {

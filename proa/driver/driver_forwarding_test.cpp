@@ -12,7 +12,7 @@ struct ScriptedLeader final : LeaderLink {
     placed = std::move(done);
   }
   void apply(const ForwardedCommand&, Fn<void(Result<Applied>)>) override { ADD_FAILURE(); }
-  void read_index(LogIndex, Duration, Fn<void(Result<LogIndex>)>) override { ADD_FAILURE(); }
+  void read_index(Term, LogIndex, Duration, Fn<void(Result<LogIndex>)>) override { ADD_FAILURE(); }
   void change(const core::ChangeRequested&, Fn<void(Result<LogIndex>)>) override { ADD_FAILURE(); }
 
   Fn<void(Result<LogPosition>)> placed;

@@ -38,9 +38,10 @@ class LeaderLink {
   /// Completes with the place of the command in the leader's log, before it is committed.
   virtual void propose(const ForwardedCommand& command, Duration limit,
                        Fn<void(Result<LogPosition>)> done) = 0;
-  /// Completes with the index that a linearizable read must wait for (thesis §6.4). `committed` is
-  /// the commit index of this server.
-  virtual void read_index(LogIndex committed, Duration limit, Fn<void(Result<LogIndex>)> done) = 0;
+  /// Completes with the index that a linearizable read must wait for (thesis §6.4). `term` and
+  /// `committed` are the current term and commit index of this server.
+  virtual void read_index(Term term, LogIndex committed, Duration limit,
+                          Fn<void(Result<LogIndex>)> done) = 0;
   /// Completes with the index of the change once it is committed.
   virtual void change(const core::ChangeRequested& change, Fn<void(Result<LogIndex>)> done) = 0;
 };

@@ -64,13 +64,16 @@ void PendingCallers::take(ReadIndexCall call) {
   if (has_too_many_calls() || has_too_many_applied_waits()) {
     return refuse_as_busy(std::move(call.promise), "reads");
   }
-  add_reader(new_reads_.linearizable, std::move(call.promise));
+  if (!call.confirmed_by) return add_reader(new_reads_.linearizable, std::move(call.promise));
+  const core::ProposalId id = open_call(std::move(call.promise));
+  turn_.step(core::ReadRequested{.id = id, .confirmed_by = std::move(call.confirmed_by)});
 }
 
-void PendingCallers::read_index_for_follower(Promise<LogIndex> promise) {
+void PendingCallers::read_index_for_follower(const core::Confirmation& by,
+                                             Promise<LogIndex> promise) {
   if (has_too_many_calls()) return refuse_as_busy(std::move(promise), "reads");
   const core::ProposalId id = open_call(FollowerRead{std::move(promise)});
-  turn_.step(core::ReadRequested{.id = id, .for_follower = true});
+  turn_.step(core::ReadRequested{.id = id, .for_follower = true, .confirmed_by = by});
 }
 
 void PendingCallers::take(ReadCall call) {

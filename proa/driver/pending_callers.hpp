@@ -35,7 +35,7 @@ class PendingCallers {
   // Errc::busy.
   void take(ChangeCall call);
   /// As take(ReadIndexCall), without a wait for this state machine: the follower has its own.
-  void read_index_for_follower(Promise<LogIndex> promise);
+  void read_index_for_follower(const core::Confirmation& by, Promise<LogIndex> promise);
   void take(TransferCall call);
   void take(BootstrapCall call);
   void take(WaitAppliedCall call);

@@ -63,8 +63,15 @@ TEST_P(DistantServers, TakeOneMoreRoundTripForACommandOfAFollower) {
   EXPECT_LT(longest_command(follower(leader)), kRoundTrip * 11 / 5);
 }
 
-TEST_P(DistantServers, TakeOneMoreRoundTripForAReadOfAFollower) {
-  EXPECT_LT(longest_read(follower(leader)), kRoundTrip * 12 / 5);
+TEST_P(DistantServers, ConfirmAReadOfAFollowerByItsRequest) {
+  EXPECT_LT(longest_read(follower(leader)), kRoundTrip * 6 / 5);
+}
+
+TEST_P(DistantServers, SendNoHeartbeatForAReadThatAFollowerConfirms) {
+  const ServerId id = server(follower(leader)).id;
+  const Term term = status(leader).term;
+  EXPECT_LT(longest([&] { return raft(leader).read_index_for(id, term); }), kRoundTrip / 10);
+  EXPECT_GE(longest([&] { return raft(leader).read_index_for(id, next(term)); }), kRoundTrip);
 }
 
 }  // namespace

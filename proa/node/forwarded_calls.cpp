@@ -72,9 +72,10 @@ void LeaderCalls::propose(const driver::ForwardedCommand& command, Duration limi
              });
 }
 
-void LeaderCalls::read_index(LogIndex committed, Duration limit, Fn<void(Result<LogIndex>)> done) {
+void LeaderCalls::read_index(Term term, LogIndex committed, Duration limit,
+                             Fn<void(Result<LogIndex>)> done) {
   CallWriter writer;
-  writer.text(from_.follower.value).u64(committed.value);
+  writer.text(from_.follower.value).u64(committed.value).u64(term.value);
   peer_.call(kCallReadIndex, writer.take(), limit,
              [done = std::move(done)](Result<SharedBytes> answer) mutable {
                done(decode_index(std::move(answer)));
@@ -157,10 +158,12 @@ void on_read_index(driver::Driver& driver, const SharedBytes& body, Answer respo
   CallReader reader{body};
   const ServerId follower{reader.text()};
   const LogIndex committed{reader.u64()};
+  const Term term{reader.left() > 0 ? reader.u64() : 0};
   if (auto whole = reader.finish("a request for a read index"); !whole) {
     return respond(refused(Errc::protocol_error, whole.error().detail));
   }
-  driver.read_index_for(follower, committed, respond_index(std::move(respond)));
+  driver.read_index_for({.follower = follower, .term = term}, committed,
+                        respond_index(std::move(respond)));
 }
 
 void on_change(driver::Driver& driver, const SharedBytes& body, Answer respond) {

@@ -172,6 +172,12 @@ Future<LogIndex> Raft::read_index() {
   return inner_->submit(driver::ReadIndexCall{inner_->promise<LogIndex>()});
 }
 
+Future<LogIndex> Raft::read_index_for(ServerId follower, Term term) {
+  return inner_->submit(
+      driver::ReadIndexCall{inner_->promise<LogIndex>(),
+                            core::Confirmation{.follower = std::move(follower), .term = term}});
+}
+
 Future<LogIndex> Raft::add_voter(Server server, LogIndex based_on) {
   return inner_->submit(driver::ChangeCall{
       {.kind = ChangeKind::add_voter, .server = std::move(server), .based_on = based_on},

@@ -108,6 +108,10 @@ class Raft {
   /// thread may read. Errors: not_leader, leadership_lost, busy, io_error (the disk of this server
   /// hangs), shutdown.
   Future<LogIndex> read_index();
+  /// As read_index, for a read that your program has sent from `follower` to this server. `term`
+  /// must be the Status::term that the follower had after the read began, while it ran as the only
+  /// server with its id. If the follower and this leader are a majority, no heartbeats are needed.
+  Future<LogIndex> read_index_for(ServerId follower, Term term);
   /// Stores a snapshot of the state machine now, regardless of the thresholds, and compacts the
   /// log. Completes once the snapshot is durable. Errors: nothing_new_to_snapshot, busy, shutdown,
   /// io_error and what the state machine reports.

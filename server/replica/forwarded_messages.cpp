@@ -40,7 +40,8 @@ Result<kv::Query> read_query(CallReader& reader, const SharedBytes& body) {
 
 }  // namespace
 
-SharedBytes encode_forwarded_read(LogIndex applied, const std::vector<Read>& batch) {
+SharedBytes encode_forwarded_read(LogIndex applied, const std::vector<Read>& batch,
+                                  const ServerId& follower, Term term) {
   CallWriter writer;
   writer.u64(applied.value).u32(static_cast<std::uint32_t>(batch.size()));
   for (const Read& one : batch) {
@@ -53,7 +54,7 @@ SharedBytes encode_forwarded_read(LogIndex applied, const std::vector<Read>& bat
     for (const SharedBytes& key : one.query.keys)
       writer.bytes(key);
   }
-  return writer.take();
+  return writer.text(follower.value).u64(term.value).take();
 }
 
 Result<ForwardedRead> decode_forwarded_read(const SharedBytes& body) {
@@ -63,6 +64,10 @@ Result<ForwardedRead> decode_forwarded_read(const SharedBytes& body) {
   for (std::uint32_t i = 0; i < count && !reader.failed(); ++i) {
     PROA_TRY(kv::Query query, read_query(reader, body));
     read.queries.push_back(std::move(query));
+  }
+  if (reader.left() > 0) {
+    read.follower = {reader.text()};
+    read.term = {reader.u64()};
   }
   PROA_TRY(reader.finish("a forwarded read"));
   return read;

@@ -19,7 +19,8 @@ namespace proa::server {
 //   read            request  u64 applied index of the follower, u32 number of queries; each query:
 //                            u8 kind, u32 number of keys, bytes each key; or u8 255, bytes query.
 //                            Kinds up to key_count are sent in the first way, since older leaders
-//                            know only those
+//                            know only those. Then text id of the follower, u64 its term; older
+//                            followers send neither
 //                   answer   u64 read index, u8 whether replies follow; if 1: u32 number of
 //                            replies, bytes each reply; if 0: the follower answers from its own
 //                            store once it has applied the read index. Then the clock of the
@@ -34,8 +35,11 @@ inline constexpr std::uint8_t kCallClientAddress = 34;
 struct ForwardedRead {
   LogIndex applied = {};
   std::vector<kv::Query> queries = {};
+  ServerId follower = {};  ///< empty: it has an older version
+  Term term = {};          ///< of the follower, for Raft::read_index_for
 };
-SharedBytes encode_forwarded_read(LogIndex applied, const std::vector<Read>& batch);
+SharedBytes encode_forwarded_read(LogIndex applied, const std::vector<Read>& batch,
+                                  const ServerId& follower, Term term);
 
 /// The leader's answer to a ForwardedRead.
 struct ForwardedAnswer {

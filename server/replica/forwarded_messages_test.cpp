@@ -5,6 +5,10 @@
 namespace proa::server {
 namespace {
 
+SharedBytes encoded(const std::vector<Read>& batch) {
+  return encode_forwarded_read(LogIndex{9}, batch, ServerId{"n2"}, Term{4});
+}
+
 TEST(ForwardedMessages, DecodeAsEncoded) {
   std::vector<Read> batch;
   batch.push_back({.query = {.kind = kv::QueryKind::values,
@@ -12,9 +16,11 @@ TEST(ForwardedMessages, DecodeAsEncoded) {
   batch.push_back({.query = {.kind = kv::QueryKind::key_count}});
   batch.push_back(
       {.query = {.kind = kv::QueryKind::milliseconds_left, .keys = {SharedBytes::copy_of("a")}}});
-  const auto read = decode_forwarded_read(encode_forwarded_read(LogIndex{9}, batch));
+  const auto read = decode_forwarded_read(encoded(batch));
   ASSERT_TRUE(read);
   EXPECT_EQ(read->applied, LogIndex{9});
+  EXPECT_EQ(read->follower, ServerId{"n2"});
+  EXPECT_EQ(read->term, Term{4});
   ASSERT_EQ(read->queries.size(), 3U);
   EXPECT_EQ(read->queries[0].keys, batch[0].query.keys);
   EXPECT_EQ(read->queries[1].kind, kv::QueryKind::key_count);
@@ -37,14 +43,18 @@ TEST(ForwardedMessages, DecodeAsEncoded) {
 TEST(ForwardedMessages, TruncatedOrInvalidOnesAreRefused) {
   std::vector<Read> batch;
   batch.push_back({.query = {.keys = {SharedBytes::copy_of("key")}}});
-  const SharedBytes read = encode_forwarded_read(LogIndex{9}, batch);
-  for (std::size_t size = 0; size < read.size(); ++size)
-    EXPECT_FALSE(decode_forwarded_read(read.slice(0, size))) << size;
+  const SharedBytes read = encoded(batch);
+  const std::size_t of_older_followers = read.size() - (4 + 2 + 8);  // without id and term
+  for (std::size_t size = 0; size < read.size(); ++size) {
+    const auto decoded = decode_forwarded_read(read.slice(0, size));
+    EXPECT_EQ(decoded.has_value(), size == of_older_followers) << size;
+    EXPECT_TRUE(!decoded || decoded->term == Term{});
+  }
 
   batch[0].query.keys.clear();  // GET of no key
-  EXPECT_FALSE(decode_forwarded_read(encode_forwarded_read(LogIndex{9}, batch)));
+  EXPECT_FALSE(decode_forwarded_read(encoded(batch)));
   batch[0].query.kind = static_cast<kv::QueryKind>(77);
-  EXPECT_FALSE(decode_forwarded_read(encode_forwarded_read(LogIndex{9}, batch)));
+  EXPECT_FALSE(decode_forwarded_read(encoded(batch)));
 }
 
 }  // namespace

@@ -81,12 +81,14 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void try_read(PendingReads reads);
   void retry_read(PendingReads reads, Error why);
   void read_on_leader(PendingReads reads);
+  void announce_reads();
   void read_through_leader(PendingReads reads);
   void read_once_applied(LogIndex index, WallTime now, PendingReads reads);
   void answer_from_store(PendingReads reads, WallTime now);
   void pass_on(Answers answers, PendingReads reads, WallTime now);
   void read_once_expired(PendingReads reads);
   void request_read_index(ReadIndexBatcher::Done done);
+  void await_as_leader(Future<LogIndex> index, ReadIndexBatcher::Done done);
   void on_forwarded_read(const SharedBytes& body, CallRespond respond);
   void answer_forwarded(LogIndex index, ForwardedRead read, CallRespond respond);
 
@@ -101,6 +103,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::shared_ptr<const std::size_t> forwarded_bytes_ = {};
   std::shared_ptr<Expirer> expirer_ = {};
   LargeAnswers large_answers_ = {};
+  Instant next_announcement_ = {};
   std::uint64_t expiries_ = 0;  ///< that reads needed
   std::uint64_t forwarded_writes_ = 0;
   std::uint64_t forwarded_reads_ = 0;

@@ -14,6 +14,8 @@ constexpr Duration kLeaderLimit = std::chrono::seconds{3};  // for the answer to
 /// A read waits a quarter of its age before it is repeated: a transfer takes only milliseconds.
 constexpr Duration kRetryPauseMin = std::chrono::milliseconds{1};
 constexpr Duration kRetryPauseMax = std::chrono::milliseconds{20};
+/// Less than the time for which Raft expects more reads after one.
+constexpr Duration kAnnounceEvery = std::chrono::milliseconds{500};
 /// For Write::client of ExpireCommands: each has a number of its own, so none waits for others.
 constexpr std::uint64_t kFirstExpiryClient = std::uint64_t{1} << 63;
 
@@ -165,20 +167,26 @@ void RaftReplica::request_read_index(ReadIndexBatcher::Done done) {
     return parts_.runtime->loop().post(
         [done = std::move(done), error = not_leader()]() mutable { done(fail(error)); });
   }
-  raft().read_index().then(
-      [weak = weak_from_this(), done = std::move(done)](Result<LogIndex> index) mutable {
+  await_as_leader(raft().read_index(), std::move(done));
+}
+
+void RaftReplica::await_as_leader(Future<LogIndex> index, ReadIndexBatcher::Done done) {
+  std::move(index).then(
+      [weak = weak_from_this(), done = std::move(done)](Result<LogIndex> result) mutable {
         const auto self = weak.lock();
         if (self == nullptr) return done(fail(stopped_error()));
         if (!self->leads()) return done(fail(self->not_leader()));
-        done(std::move(index));
+        done(std::move(result));
       });
 }
 
 void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond) {
   auto read = decode_forwarded_read(body);
   if (!read) return respond(fail(std::move(read).error()));
-  read_indexes_->request([weak = weak_from_this(), read = std::move(*read),
-                          respond = std::move(respond)](Result<LogIndex> index) mutable {
+  ServerId follower = std::move(read->follower);
+  const Term term = read->term;
+  ReadIndexBatcher::Done done = [weak = weak_from_this(), read = std::move(*read),
+                                 respond = std::move(respond)](Result<LogIndex> index) mutable {
     if (!index) return respond(fail(std::move(index).error()));
     const auto self = weak.lock();
     if (self == nullptr) return respond(fail(stopped_error()));
@@ -187,7 +195,12 @@ void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond
                                            " of " + to_string(*index))));
     }
     self->answer_forwarded(*index, std::move(read), std::move(respond));
-  });
+  };
+  // Raft decides whether the follower's term suffices. If it will not, sharing a round is cheaper.
+  const Configuration& members = status_.latest_configuration.configuration;
+  const bool are_majority = leads() && members.quorum() <= 2 && members.has_vote(follower);
+  if (!are_majority) return read_indexes_->request(std::move(done));
+  await_as_leader(raft().read_index_for(std::move(follower), term), std::move(done));
 }
 
 // A follower learns only from the next AppendEntries that its last entries are committed. The
@@ -218,12 +231,23 @@ void RaftReplica::answer_forwarded(LogIndex index, ForwardedRead read, CallRespo
 
 // ---- On a follower ----
 
+/// While Raft serves reads, it keeps slow writes of the log off the loop. It does not see those
+/// that this server forwards, so it gets an empty one. Its result does not matter.
+void RaftReplica::announce_reads() {
+  const Instant now = parts_.runtime->now();
+  if (now < next_announcement_) return;
+  next_announcement_ = now + kAnnounceEvery;
+  raft().read(ReadLevel::stale, [] {}).then([](const Result<void>&) {});
+}
+
 void RaftReplica::read_through_leader(PendingReads reads) {
+  announce_reads();
   forwarded_reads_ += reads.batch.size();
   const Status status = raft().status();
   const bool lacks_term = status.leader && status.last_log.term < status.term;
   reads.term = lacks_term ? std::optional{status.term} : std::nullopt;
-  const SharedBytes request = encode_forwarded_read(status.applied_index, reads.batch);
+  const SharedBytes request =
+      encode_forwarded_read(status.applied_index, reads.batch, parts_.self, status.term);
   leader_->call(kCallRead, request, kLeaderLimit,
                 [weak = weak_from_this(),
                  reads = std::move(reads)](const Result<SharedBytes>& bytes) mutable {

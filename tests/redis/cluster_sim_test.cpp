@@ -93,6 +93,27 @@ TEST_F(RedisCluster, ReadsThatMayTakeLongAreAnsweredOnTheLaneOfTheStateMachine) 
   }
 }
 
+// The simulated connection of the client is as long as those between the servers.
+TEST_F(RedisCluster, AReadAtAFollowerTakesOneRoundTripToTheLeader) {
+  EXPECT_EQ(ask(follower(), {"SET", "k", "v"}), kOk);
+  EXPECT_EQ(ask(follower(), {"GET", "k"}), bulk("v"));
+  cluster.set_network({.delay_min = 10ms, .delay_max = 10ms});
+  const Instant began = cluster.scheduler().now();
+  EXPECT_EQ(ask(follower(), {"GET", "k"}), bulk("v"));
+  EXPECT_LT(cluster.scheduler().now() - began, 2 * 20ms + 10ms);
+}
+
+// Otherwise its loop would run slow writes of the log, and the reads would wait for them.
+TEST_F(RedisCluster, AFollowerPassesAnEmptyReadToRaftTwiceASecondWhileClientsRead) {
+  const testing::LaneCounters& queries = cluster.runtime(follower())->counters(Lane::fsm);
+  const std::uint64_t before = queries.lane_tasks;
+  for (int read = 0; read < 12; ++read) {
+    EXPECT_EQ(ask(follower(), {"GET", "k"}), ClientReply{});
+    ASSERT_TRUE(cluster.run_for(100ms));
+  }
+  EXPECT_EQ(queries.lane_tasks - before, 3U);
+}
+
 TEST_F(RedisCluster, AFollowerReturnsTheErrorsOfTheStore) {
   EXPECT_EQ(ask(follower(), {"SET", "k", "v"}), kOk);
   EXPECT_EQ(ask(follower(), {"INCR", "k"}),

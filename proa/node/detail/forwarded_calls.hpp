@@ -21,7 +21,8 @@ namespace proa {
 //   propose     request  text id of the follower, u64 its session, u64 term, u64 number,
 //                        u8 EntryKind, bytes command, bytes extensions
 //               answer   u64 term, u64 index: the place in the leader's log, not committed yet
-//   read index  request  text id of the follower, u64 its commit index
+//   read index  request  text id of the follower, u64 its commit index; then, not from
+//                        earlier versions: u64 its term
 //               answer   u64 index
 //   change      request  text id of the follower, u8 kind: 0 add a voter, 1 add a nonvoter,
 //                        2 demote, 3 remove; server, u64 based on; see Raft::add_voter
@@ -46,7 +47,8 @@ class LeaderCalls final : public driver::LeaderLink {
   void apply(const driver::ForwardedCommand& command, Fn<void(Result<Applied>)> done) override;
   void propose(const driver::ForwardedCommand& command, Duration limit,
                Fn<void(Result<LogPosition>)> done) override;
-  void read_index(LogIndex committed, Duration limit, Fn<void(Result<LogIndex>)> done) override;
+  void read_index(Term term, LogIndex committed, Duration limit,
+                  Fn<void(Result<LogIndex>)> done) override;
   void change(const core::ChangeRequested& change, Fn<void(Result<LogIndex>)> done) override;
 
  private:
