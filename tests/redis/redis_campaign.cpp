@@ -160,6 +160,7 @@ class Campaign {
     if (random_.percent(10)) {
       return ask(client, server, std::vector<Request>(kPipelineMax, read_of(name_of(key))));
     }
+    if (random_.percent(5)) return read_in_transaction(client, server, {key, random_.below(kKeys)});
     std::vector<Request> pipeline{draw(key)};
     while (random_.percent(30) && pipeline.size() < kPipelineMax)
       pipeline.push_back(draw(key));
@@ -189,6 +190,27 @@ class Campaign {
           if (++position == pipeline.size()) think(client);
         },
         gap);
+  }
+
+  /// The leader answers such a transaction without an entry of the log.
+  void read_in_transaction(std::size_t client, std::size_t server,
+                           std::array<std::size_t, 2> keys) {
+    const std::array names = {name_of(keys[0]), name_of(keys[1])};
+    clients_[client]->ask_all(
+        cluster_.client_address(server),
+        {{"MULTI"}, {"GET", names[0]}, {"GET", names[1]}, {"EXEC"}}, kPatience,
+        [this, client, names, called = now(),
+         replies = std::size_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
+          if (++replies < 4) return;
+          const bool is_done = reply && reply->type == resp::ReplyType::array;
+          for (std::size_t at = 0; is_done && at < names.size(); ++at) {
+            Operation operation = read_of(names[at]).operation;
+            operation.client = client;
+            operation.called = called;
+            answered(std::move(operation), reply->elements.at(at));
+          }
+          think(client);
+        });
   }
 
   /// Reads a key and, a little later, writes its next value in a transaction that needs the key
