@@ -23,10 +23,10 @@ struct DistantServers : SimulatedServers {
     EXPECT_TRUE(await(raft(follower(leader)).read_index()));
     run_for(1s);
   }
-  /// Of calls that begin every millisecond, during ten round trips.
+  /// Of calls that begin every millisecond.
   template <class Call>
-  Duration longest(Call call) {
-    for (int number = 0; number < 800; ++number) {
+  Duration longest(Call call, int calls = 800) {
+    for (int number = 0; number < calls; ++number) {
       ++open;
       call().then([this, began = cluster->scheduler().now()](const auto& result) {
         --open;
@@ -65,6 +65,12 @@ TEST_P(DistantServers, TakeOneMoreRoundTripForACommandOfAFollower) {
 
 TEST_P(DistantServers, ConfirmAReadOfAFollowerByItsRequest) {
   EXPECT_LT(longest_read(follower(leader)), kRoundTrip * 6 / 5);
+}
+
+// No later call begins a turn for them.
+TEST_P(DistantServers, SendTheLastReadsOfAFollowerInTime) {
+  for (int burst = 0; burst < 5; ++burst)
+    EXPECT_LT(longest([&] { return raft(follower(leader)).read_index(); }, 6), kRoundTrip * 6 / 5);
 }
 
 TEST_P(DistantServers, SendNoHeartbeatForAReadThatAFollowerConfirms) {
