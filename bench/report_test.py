@@ -78,6 +78,14 @@ class Report(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "figures of c"):
             tables.with_figures(page, "c", "new")
 
+    def test_the_manual_has_a_table_in_each_place_for_figures(self) -> None:
+        page = (pathlib.Path(__file__).parent.parent / "docs/performance.md").read_text(encoding="utf-8")
+        _, *places = page.split("<!-- figures of ")
+        self.assertTrue(places)
+        for place in places:
+            self.assertIn("\n|", place.partition("<!-- end of figures -->")[0],
+                          f"make bench ARGS='--only {place.split()[0]} --docs' writes it")
+
     def test_the_plot_has_a_line_for_each_program(self) -> None:
         picture = xml.dom.minidom.parseString(plot.plot(writes.rates([start(600, 100)])))
         self.assertEqual(len(picture.getElementsByTagName("polyline")), 4)
