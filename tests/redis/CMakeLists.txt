@@ -52,8 +52,8 @@ proa_test(redis_expiring_key
 proa_executable(redis_campaign
   LAYER   11
   DEPS    testing server_redis server_replica kv
-  SOURCES client_history.cpp expiring_key_model.cpp redis_campaign.cpp redis_campaign_main.cpp
-          requests.cpp sim_client.cpp sim_service.cpp wall_clocks.cpp)
+  SOURCES campaign_faults.cpp client_history.cpp expiring_key_model.cpp redis_campaign.cpp
+          redis_campaign_main.cpp requests.cpp sim_client.cpp sim_service.cpp wall_clocks.cpp)
 if(PROA_SANITIZE)
   set(seeds 5)
 else()

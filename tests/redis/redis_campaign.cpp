@@ -11,23 +11,25 @@
 #include "kv/integer.hpp"
 #include "kv/store.hpp"
 #include "proa/testing/check/memory_snapshot.hpp"
+#include "tests/redis/campaign_faults.hpp"
 #include "tests/redis/client_history.hpp"
 #include "tests/redis/expiring_key_model.hpp"
 #include "tests/redis/requests.hpp"
 #include "tests/redis/sim_client.hpp"
 #include "tests/redis/sim_service.hpp"
-#include "tests/redis/wall_clocks.hpp"
 
 namespace proa::redis {
 namespace {
 
 using namespace std::chrono_literals;
-using testing::Crash;
 using testing::Operation;
 using testing::SimCluster;
 
-constexpr std::size_t kServers = 3;
-constexpr std::size_t kClients = 6;
+/// Soon after a fault, each client that draws its server waits for one that cannot answer. A stale
+/// read shows only if writes and reads go on. So the first client follows the leader, and the last
+/// ones only read, each at its own server. These give up early.
+constexpr std::size_t kClients = 8;
+constexpr std::size_t kFirstReader = 6;
 /// For each key.
 constexpr std::array kKeyUses = {KeyUse::plain,  KeyUse::plain,    KeyUse::value,
                                  KeyUse::number, KeyUse::expiring, KeyUse::expiring};
@@ -36,28 +38,26 @@ constexpr Duration kFaultPhase = 60s;
 constexpr Duration kSettle = 30s;
 constexpr Duration kCatchUp = 1s;    ///< several heartbeats
 constexpr Duration kPatience = 12s;  ///< time that a client waits for a reply
+constexpr Duration kShortPatience = 300ms;
 constexpr std::size_t kPipelineMax = 8;
-constexpr Duration kGapMax = 10ms;  ///< between the requests of a pipeline
-constexpr Duration kFaultEvery = 1500ms;
-constexpr Duration kLongCutMin = 5s;  ///< longer than a request waits for a leader
-constexpr Duration kClockStepEvery = 10s;
-constexpr Duration kClockAheadMax = 3s;  ///< of simulated time, or behind it
-constexpr Duration kWatchMax = 300ms;    ///< between WATCH and the transaction
+constexpr Duration kGapMax = 10ms;     ///< between the requests of a pipeline
+constexpr Duration kWatchMax = 300ms;  ///< between WATCH and the transaction
 constexpr std::uint32_t kTag = 0x7000000;
 /// Of all requests with an unknown outcome. It may pass at any time, so that the judge need not
 /// tell these requests apart.
 const char* const kUnknownDeadline = "an unknown time";
 
-Duration draw_clock(Random& random) {
-  const auto most = static_cast<std::uint64_t>(kClockAheadMax.count());
-  return Duration{static_cast<std::int64_t>(random.below(2 * most + 1))} - kClockAheadMax;
-}
-
 testing::SimClusterOptions cluster_options(Random& random) {
   testing::SimClusterOptions options{
-      .seed = random.next(), .servers = kServers, .wire = testing::Wire::bytes};
+      .seed = random.next(), .servers = random.percent(35) ? 5U : 3U, .wire = testing::Wire::bytes};
   options.config.heartbeat_timeout = options.config.election_timeout = 200ms;
   options.config.leader_lease_timeout = 150ms;
+  // With longer timeouts, a minority still has its leader when the others have elected a new one.
+  const std::size_t slow = random.percent(50) ? options.servers / 2 : 0;
+  options.adjust_config = [slow](std::size_t server, Config& config) {
+    if (server >= slow) return;
+    config.heartbeat_timeout = config.election_timeout = config.leader_lease_timeout = 1s;
+  };
   // Frequent snapshots, so that servers restart from them and receive some.
   options.config.snapshot_threshold = 20 + random.below(200);
   options.config.snapshot_interval = random.percent(50) ? Duration{500ms} : Duration{5s};
@@ -70,7 +70,7 @@ testing::SimClusterOptions cluster_options(Random& random) {
   for (std::uint64_t& percent : options.runtime.inline_percent)
     percent = random.percent(50) ? 90 : 20;
   add_redis_service(options);
-  options.clocks.resize(kServers);
+  options.clocks.resize(options.servers);
   if (random.percent(50)) {
     for (testing::SimClock& clock : options.clocks)
       clock.wall_ahead = draw_clock(random);
@@ -82,20 +82,10 @@ std::string name_of(std::size_t key) { return "key" + std::to_string(key); }
 std::size_t key_of(const std::string& name) { return static_cast<std::size_t>(name.back() - '0'); }
 KeyUse use_of(const std::string& name) { return kKeyUses[key_of(name)]; }
 
-std::vector<Duration> clocks_of(const testing::SimClusterOptions& options) {
-  std::vector<Duration> ahead;
-  for (const testing::SimClock& clock : options.clocks)
-    ahead.push_back(clock.wall_ahead);
-  return ahead;
-}
-
 class Campaign {
  public:
   explicit Campaign(std::uint64_t seed)
-      : random_(seed),
-        cluster_(cluster_options(random_)),
-        clocks_(clocks_of(cluster_.options())),
-        clocks_step_(clocks_of(cluster_.options()) != std::vector<Duration>(kServers)) {
+      : random_(seed), cluster_(cluster_options(random_)), faults_(cluster_, random_, tally_) {
     for (std::size_t i = 0; i < kClients; ++i) {
       clients_.push_back(std::make_unique<SimClient>(cluster_.scheduler(), cluster_.streams(),
                                                      "client" + std::to_string(i), random_.next()));
@@ -109,8 +99,7 @@ class Campaign {
     cluster_.bootstrap_and_start();
     for (std::size_t i = 0; i < kClients; ++i)
       think(i);
-    inject_later();
-    if (clocks_step_) set_clock_later();
+    faults_.start();
     bool good = cluster_.run_for(kFaultPhase);
     if (good) good = settle();
     CampaignReport report{.tally = tally_, .trace_hash = cluster_.trace_hash()};
@@ -129,16 +118,13 @@ class Campaign {
 
  private:
   Instant now() const { return cluster_.scheduler().now(); }
-  Duration up_to(Duration most) {
-    return Duration{
-        static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(most.count()) + 1))};
-  }
 
   std::optional<std::string> violation_of_expiring_keys() {
     KeyEnds ends{{kUnknownDeadline, {}}};
     for (const Operation& operation : expiring_.operations()) {
       if (!operation.expected || operation.expected == kUnknownDeadline) continue;
-      ends[*operation.expected] = clocks_.end_of_key(operation, lifetimes_.at(*operation.expected));
+      ends[*operation.expected] =
+          faults_.clocks().end_of_key(operation, lifetimes_.at(*operation.expected));
     }
     return expiring_.violation(ExpiringKeyModel{std::move(ends)});
   }
@@ -147,14 +133,26 @@ class Campaign {
 
   void think(std::size_t client) {
     if (is_settling_) return;
-    cluster_.scheduler().after(up_to(60ms), kTag, [this, client] { act(client); });
+    cluster_.scheduler().after(draw_time(random_, 60ms), kTag, [this, client] { act(client); });
+  }
+
+  std::size_t server_for(std::size_t client) {
+    if (client >= kFirstReader) return client - kFirstReader;
+    const std::size_t drawn = random_.below(cluster_.size());
+    return client == 0 ? cluster_.leader().value_or(drawn) : drawn;
+  }
+
+  Duration patience_of(std::size_t client) const {
+    const bool gives_up_early = !is_settling_ && (client == 0 || client >= kFirstReader);
+    return gives_up_early ? kShortPatience : kPatience;
   }
 
   void act(std::size_t client) {
     if (is_settling_ || clients_[client]->busy()) return;
-    const std::size_t server = random_.below(kServers);
+    const std::size_t server = server_for(client);
     const std::size_t key = random_.below(kKeys);
     if (cluster_.leader() != server) ++tally_.through_followers;
+    if (client >= kFirstReader) return ask(client, server, {read_of(name_of(key))});
     const bool may_watch = kKeyUses[key] == KeyUse::number || kKeyUses[key] == KeyUse::value;
     if (may_watch && random_.percent(20)) return watch(client, server, name_of(key));
     if (random_.percent(10)) {
@@ -179,9 +177,9 @@ class Campaign {
       if (request.lifetime > Duration{}) lifetimes_[*request.operation.expected] = request.lifetime;
       requests.emplace_back(request.words.begin(), request.words.end());
     }
-    const Duration gap = random_.percent(50) ? up_to(kGapMax) : Duration{};
+    const Duration gap = random_.percent(50) ? draw_time(random_, kGapMax) : Duration{};
     clients_[client]->ask_all(
-        cluster_.client_address(server), requests, kPatience,
+        cluster_.client_address(server), requests, patience_of(client),
         [this, client, pipeline = std::move(pipeline), position = std::size_t{0},
          seen = std::int64_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
           const Operation& operation = pipeline[position].operation;
@@ -198,7 +196,7 @@ class Campaign {
     const std::array names = {name_of(keys[0]), name_of(keys[1])};
     clients_[client]->ask_all(
         cluster_.client_address(server),
-        {{"MULTI"}, {"GET", names[0]}, {"GET", names[1]}, {"EXEC"}}, kPatience,
+        {{"MULTI"}, {"GET", names[0]}, {"GET", names[1]}, {"EXEC"}}, patience_of(client),
         [this, client, names, called = now(),
          replies = std::size_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
           if (++replies < 4) return;
@@ -217,7 +215,7 @@ class Campaign {
   /// unchanged.
   void watch(std::size_t client, std::size_t server, const std::string& key) {
     clients_[client]->ask_all(
-        cluster_.client_address(server), {{"WATCH", key}, {"GET", key}}, kPatience,
+        cluster_.client_address(server), {{"WATCH", key}, {"GET", key}}, patience_of(client),
         [this, client, server, key, replies = std::size_t{0},
          watched = Instant::never()](const std::optional<resp::ClientReply>& reply) mutable {
           const bool is_good = reply && reply->type != resp::ReplyType::error;
@@ -226,7 +224,7 @@ class Campaign {
           } else if (is_good && watched != Instant::never()) {
             const bool exists = reply->type != resp::ReplyType::nil;
             const testing::Value before = exists ? testing::Value{reply->text} : std::nullopt;
-            cluster_.scheduler().after(up_to(kWatchMax), kTag, [=, this] {
+            cluster_.scheduler().after(draw_time(random_, kWatchMax), kTag, [=, this] {
               write_if_unchanged(client, server, next_write(key, before), watched);
             });
           } else {
@@ -258,7 +256,7 @@ class Campaign {
     operation.called = now();
     const SimClient::Arguments set{write.words.begin(), write.words.end()};
     clients_[client]->ask_all(
-        cluster_.client_address(server), {{"MULTI"}, set, {"EXEC"}}, kPatience,
+        cluster_.client_address(server), {{"MULTI"}, set, {"EXEC"}}, patience_of(client),
         [this, client, operation, value = write.words.back(), watched,
          replies = std::size_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
           if (++replies < 3) return;
@@ -319,82 +317,23 @@ class Campaign {
     }
   }
 
-  // ---- Faults ----
-
-  void inject_later() {
-    if (is_settling_) return;
-    cluster_.scheduler().after(up_to(2 * kFaultEvery), kTag, [this] {
-      if (!is_settling_) inject();
-      inject_later();
-    });
-  }
-
-  void inject() {
-    const std::size_t victim =
-        random_.percent(60) && cluster_.leader() ? *cluster_.leader() : random_.below(kServers);
-    if (random_.percent(20)) return transfer(victim);
-    if (random_.percent(40)) return crash(victim);
-    if (random_.percent(40)) return pause(victim);
-    const auto mode = static_cast<testing::CutMode>(random_.below(3));
-    const bool both_ways = random_.percent(60);
-    for (std::size_t other = 0; other < kServers; ++other) {
-      if (other == victim || random_.percent(20)) continue;
-      cluster_.cut(victim, other, mode);
-      if (both_ways) cluster_.cut(other, victim, mode);
-    }
-    const Duration lasts = random_.percent(15) ? kLongCutMin + up_to(3s) : up_to(3s);
-    if (lasts >= kLongCutMin) cut_until_ = std::max(cut_until_, now() + lasts);
-    cluster_.scheduler().after(lasts, kTag, [this] {
-      if (cut_until_ <= now()) cluster_.heal_links();
-    });
-  }
-
-  /// It may fail, and does on a follower. Clients must get right answers in any case.
-  void transfer(std::size_t victim) {
-    if (cluster_.raft(victim) == nullptr) return;
-    cluster_.raft(victim)->leadership_transfer().then([this](const Result<void>& done) {
-      if (done) ++tally_.transfers;
-    });
-  }
-
-  /// Long enough for the election of another leader.
-  void pause(std::size_t victim) {
-    if (cluster_.runtime(victim) == nullptr) return;
-    cluster_.runtime(victim)->pause_until(now() + up_to(2s));
-    ++tally_.pauses;
-  }
-
-  void crash(std::size_t victim) {
-    cluster_.crash(victim, random_.percent(50) ? Crash::power : Crash::process);
-    cluster_.scheduler().after(up_to(2s), kTag, [this, victim] { cluster_.start(victim); });
-  }
-
-  void set_clock_later() {
-    cluster_.scheduler().after(up_to(2 * kClockStepEvery), kTag, [this] {
-      if (is_settling_) return;
-      const std::size_t server = random_.below(kServers);
-      cluster_.step_wall_clock(server, clocks_.set(server, draw_clock(random_), now()));
-      ++tally_.clock_steps;
-      set_clock_later();
-    });
-  }
-
   // ---- The end ----
 
   /// Ends all faults and the load, starts all servers, writes and reads through each server, and
   /// compares the servers.
   bool settle() {
     is_settling_ = true;
+    faults_.stop();
     if (!cluster_.run_for(kSettle)) return false;
     cluster_.heal_links();
     testing::SimNetworkOptions network = cluster_.network_options();
     network.loss_permille = network.spike_permille = 0;
     cluster_.set_network(network);
     clients_[0]->disconnect();  // its connection may be half-open
-    for (std::size_t server = 0; server < kServers; ++server)
+    for (std::size_t server = 0; server < cluster_.size(); ++server)
       cluster_.start(server);
     if (!cluster_.run_for(kSettle)) return false;
-    for (std::size_t server = 0; server < kServers; ++server) {
+    for (std::size_t server = 0; server < cluster_.size(); ++server) {
       for (std::size_t key = 0; key < kKeys; ++key) {
         if (!is_served(server, read_of(name_of(key)))) return false;
       }
@@ -412,7 +351,7 @@ class Campaign {
       return cluster_.raft(server)->status().applied_index;
     };
     const std::optional<std::string> first = testing::snapshot_of(*cluster_.fsm(0));
-    for (std::size_t server = 1; server < kServers; ++server) {
+    for (std::size_t server = 1; server < cluster_.size(); ++server) {
       const std::string who = "s" + std::to_string(server + 1);
       if (applied(server) != applied(0)) {
         cluster_.invariants().violated("without faults and load, " + who + " has applied " +
@@ -444,15 +383,13 @@ class Campaign {
   Random random_;
   SimCluster cluster_;
   std::vector<std::unique_ptr<SimClient>> clients_;
-  WallClocks clocks_;
-  bool clocks_step_;
+  CampaignTally tally_ = {};
+  CampaignFaults faults_;
   ClientHistory history_;
   ClientHistory expiring_;                     ///< of keys with KeyUse::expiring
   std::map<std::string, Duration> lifetimes_;  ///< by the name of the deadline
   std::uint64_t values_ = 0;
-  CampaignTally tally_ = {};
   std::string last_failure_ = {};
-  Instant cut_until_ = {};  ///< the end of a long cut
   bool is_settling_ = false;
 };
 
@@ -471,6 +408,7 @@ void CampaignTally::add(const CampaignTally& other) {
   leader_crashes += other.leader_crashes;
   pauses += other.pauses;
   transfers += other.transfers;
+  vote_changes += other.vote_changes;
   snapshots_taken += other.snapshots_taken;
   snapshots_restored += other.snapshots_restored;
   deadlines += other.deadlines;

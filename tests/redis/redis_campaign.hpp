@@ -23,7 +23,8 @@ struct CampaignTally {
   std::uint64_t through_followers = 0;
   std::uint64_t leader_crashes = 0;
   std::uint64_t pauses = 0;
-  std::uint64_t transfers = 0;  ///< of the leadership, successful ones
+  std::uint64_t transfers = 0;     ///< of the leadership, successful ones
+  std::uint64_t vote_changes = 0;  ///< committed: a voter became a nonvoter, or the reverse
   std::uint64_t snapshots_taken = 0;
   std::uint64_t snapshots_restored = 0;  ///< at the start, or sent by the leader
   std::uint64_t deadlines = 0;           ///< given to keys, acknowledged
@@ -41,12 +42,13 @@ struct CampaignReport {
   std::vector<testing::Operation> history = {};  ///< of all keys, one after the other
 };
 
-/// Runs three servers with crashes, pauses, cut links and leadership transfers. For a simulated
-/// minute Redis clients write and read a few keys through any server. The history of every key must
-/// be linearizable (proa/testing/check/linearizability.hpp), and a write that was not executed
-/// according to its reply must never be read. Some keys expire, see ExpiringKeyModel. In half of
-/// the seeds the wall clocks of the servers are up to 3 s ahead or behind, and step by up to 6 s.
-/// At the end the snapshots of all servers must be equal.
+/// Runs three or five servers with crashes, pauses, cut links and leadership transfers. Of five, up
+/// to two lose their vote for a while. For a simulated minute Redis clients write and read a few
+/// keys through any server. The history of every key must be linearizable
+/// (proa/testing/check/linearizability.hpp), and a write that was not executed according to its
+/// reply must never be read. Some keys expire, see ExpiringKeyModel. In half of the seeds the wall
+/// clocks of the servers are up to 3 s ahead or behind, and step by up to 6 s. At the end the
+/// snapshots of all servers must be equal.
 CampaignReport run_campaign(std::uint64_t seed);
 
 }  // namespace proa::redis

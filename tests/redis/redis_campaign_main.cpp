@@ -38,23 +38,24 @@ void print(const proa::redis::CampaignTally& tally) {
   };
   std::printf(
       "%llu seeds: %llu writes acknowledged (%llu SET, %llu SET NX, %llu DEL, %llu INCR), %llu "
-      "refused, %llu unknown as told, %llu unknown "
-      "because the connection ended, %llu reads; %llu requests through followers, %llu leaders "
-      "crashed, %llu pauses, %llu transfers, %llu snapshots taken, %llu restored; %llu deadlines "
-      "set, %llu reads "
-      "of expired keys, %llu clocks set; %llu transactions after WATCH\n",
+      "refused, %llu unknown as told, %llu unknown because the connection ended, %llu reads; %llu "
+      "requests through followers, %llu leaders crashed, %llu pauses, %llu transfers, %llu changes "
+      "of a vote, %llu snapshots taken, %llu restored; %llu deadlines set, %llu reads of expired "
+      "keys, %llu clocks set; %llu transactions after WATCH\n",
       number(tally.seeds), number(tally.writes), of(Kind::write), of(Kind::compare_and_set),
       of(Kind::remove), of(Kind::increment), number(tally.refused), number(tally.unknown_told),
       number(tally.unknown_ended), number(tally.reads), number(tally.through_followers),
       number(tally.leader_crashes), number(tally.pauses), number(tally.transfers),
-      number(tally.snapshots_taken), number(tally.snapshots_restored), number(tally.deadlines),
-      number(tally.expired), number(tally.clock_steps), number(tally.watched));
+      number(tally.vote_changes), number(tally.snapshots_taken), number(tally.snapshots_restored),
+      number(tally.deadlines), number(tally.expired), number(tally.clock_steps),
+      number(tally.watched));
 }
 
 /// A campaign of 40 seeds must reach each of these events; otherwise their checks have not run.
 bool is_too_quiet(const proa::redis::CampaignTally& tally) {
-  return tally.seeds >= 40 && std::min({tally.refused, tally.unknown_told, tally.watched,
-                                        tally.expired, tally.snapshots_restored}) == 0;
+  return tally.seeds >= 40 &&
+         std::min({tally.refused, tally.unknown_told, tally.watched, tally.expired,
+                   tally.snapshots_restored, tally.vote_changes}) == 0;
 }
 
 void keep(const std::vector<proa::testing::Operation>& history, const std::string& path) {

@@ -36,6 +36,7 @@ void add_redis_service(testing::SimClusterOptions& options,
                        const std::shared_ptr<const std::string>& client_address,
                        std::uint64_t memory_max) {
   server::forward_writes(options.config);
+  options.config.shutdown_on_remove = false;  // as in proa serve
   options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
   options.make_service = [client_address,
                           memory_max](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
