@@ -100,7 +100,8 @@ TEST_F(DriverCallsWithLanes, TellsAFollowerItsReadIndexWhileTheStateMachineIsBus
   accept_everything_of("b");
   std::optional<LogIndex> told;
   runtime->loop().post([&] {
-    driver->read_index_for({"b"}, {2}, [&](Result<LogIndex> index) { told = index.value(); });
+    driver->read_index_for({.follower = {"b"}}, {2},
+                           [&](Result<LogIndex> index) { told = index.value(); });
   });
   settle();
   accept_everything_of("b");
