@@ -41,7 +41,7 @@ constexpr Duration kPatience = 12s;  ///< time that a client waits for a reply
 constexpr Duration kShortPatience = 300ms;
 constexpr std::size_t kPipelineMax = 8;
 constexpr Duration kGapMax = 10ms;     ///< between the requests of a pipeline
-constexpr Duration kWatchMax = 300ms;  ///< between WATCH and the transaction
+constexpr Duration kWatchMax = 500ms;  ///< between WATCH and the transaction
 constexpr std::uint32_t kTag = 0x7000000;
 /// Of all requests with an unknown outcome. It may pass at any time, so that the judge need not
 /// tell these requests apart.
@@ -81,6 +81,12 @@ testing::SimClusterOptions cluster_options(Random& random) {
 std::string name_of(std::size_t key) { return "key" + std::to_string(key); }
 std::size_t key_of(const std::string& name) { return static_cast<std::size_t>(name.back() - '0'); }
 KeyUse use_of(const std::string& name) { return kKeyUses[key_of(name)]; }
+
+/// Only a key with KeyUse::value is deleted and set again while a client watches it.
+std::uint64_t watch_percent(KeyUse use) {
+  if (use == KeyUse::value) return 40;
+  return use == KeyUse::number ? 20 : 0;
+}
 
 class Campaign {
  public:
@@ -153,8 +159,7 @@ class Campaign {
     const std::size_t key = random_.below(kKeys);
     if (cluster_.leader() != server) ++tally_.through_followers;
     if (client >= kFirstReader) return ask(client, server, {read_of(name_of(key))});
-    const bool may_watch = kKeyUses[key] == KeyUse::number || kKeyUses[key] == KeyUse::value;
-    if (may_watch && random_.percent(20)) return watch(client, server, name_of(key));
+    if (random_.percent(watch_percent(kKeyUses[key]))) return watch(client, server, name_of(key));
     if (random_.percent(10)) {
       return ask(client, server, std::vector<Request>(kPipelineMax, read_of(name_of(key))));
     }
