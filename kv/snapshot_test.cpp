@@ -23,6 +23,16 @@ Result<void> restore(Store& store, std::string_view snapshot, std::size_t step =
   return store.restore(source);
 }
 
+TEST(StoreSnapshot, DoesNotChangeTheCountOfAppliedEntriesAndCommands) {
+  Store store;
+  const std::string snapshot = snapshot_of(store);
+  apply(store, FlushCommand{});
+  apply(store, TransactionCommand{});
+  apply(store, TransactionCommand{.steps = {FlushCommand{}, FlushCommand{}, FlushCommand{}}});
+  ASSERT_TRUE(restore(store, snapshot));
+  EXPECT_EQ(store.applied_counts(), (Store::AppliedCounts{.entries = 3, .commands = 5}));
+}
+
 TEST(StoreSnapshot, RestoresAllKeys) {
   Store store;
   fill(store, 1000, 700);  // several blocks

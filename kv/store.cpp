@@ -60,6 +60,11 @@ void drop_last_queries(Command& command) {
     steps.pop_back();
 }
 
+std::size_t commands_in(const Result<Command>& entry) {
+  const auto* const transaction = entry ? std::get_if<TransactionCommand>(&*entry) : nullptr;
+  return transaction == nullptr ? 1 : std::max<std::size_t>(transaction->steps.size(), 1);
+}
+
 /// Decodes a few entries from `position` on.
 void decode_next(std::span<const Committed> batch, std::size_t position, const Responses& responses,
                  std::vector<Result<Command>>& commands) {
@@ -84,11 +89,13 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
         if (command) prefetcher.add(*command);
       prefetcher.run();
       for (Result<Command>& command : commands) {
+        state.applied.commands += commands_in(command);
         Reply reply = apply_one(state, batch[position], command);
         if (responses.wanted(position)) responses.set(position, std::move(reply));
         ++position;
       }
     }
+    state.applied.entries += batch.size();
     update_figures(state);
     return state.failure;
   });
@@ -136,6 +143,7 @@ Result<std::int64_t> Store::restore_at(ByteSource& source, UnixTime time_max) {
   state_.with([&](State& state) {
     std::swap(state, old);
     state.table.add_expired(old.table.expired());
+    state.applied = old.applied;
     update_figures(state);
   });
   return stored.milliseconds_back;  // frees the old table outside the lock
@@ -172,7 +180,8 @@ void Store::update_figures(const State& state) {
                .expired_keys = table.expired(),
                .bytes = table.bytes(),
                .next_deadline = table.next_deadline(),
-               .log_time = state.log_time()};
+               .log_time = state.log_time(),
+               .applied = state.applied};
   });
 }
 
@@ -191,6 +200,8 @@ std::optional<WallTime> Store::next_deadline() const {
 }
 
 UnixTime Store::log_time() const { return figures_.copy().log_time; }
+
+Store::AppliedCounts Store::applied_counts() const { return figures_.copy().applied; }
 
 std::optional<Error> Store::failure() const {
   return state_.with([](const State& state) { return state.failure; });

@@ -62,6 +62,13 @@ class Store final : public Fsm {
     RangeCopies range_copies_{RangeCopies::kReaderBytesMax};
   };
 
+  /// A transaction is one entry of the log, and each of its steps is a command.
+  struct AppliedCounts {
+    std::uint64_t entries = 0;
+    std::uint64_t commands = 0;  ///< at least one for each entry
+    friend bool operator==(const AppliedCounts&, const AppliedCounts&) = default;
+  };
+
   Store() = default;
   /// `stopped` runs once, inside apply, with failure(). The server must then stop.
   explicit Store(Fn<void(Error)> stopped) : stopped_(std::move(stopped)) {}
@@ -109,6 +116,7 @@ class Store final : public Fsm {
   std::optional<WallTime> next_deadline() const;
   /// UnixTime{} before the first command of encoding version 2.
   UnixTime log_time() const;
+  AppliedCounts applied_counts() const;  ///< since the start
 
   std::optional<Error> failure() const;
 
@@ -117,6 +125,7 @@ class Store final : public Fsm {
     Table table = {};
     std::optional<UnixTime> time = {};  ///< of the log; absent before a command of version 2
     std::optional<Error> failure = {};
+    AppliedCounts applied = {};
     mutable std::uint64_t answers = 0;  ///< given; each gets another random key
 
     UnixTime log_time() const { return time.value_or(UnixTime{}); }
@@ -128,6 +137,7 @@ class Store final : public Fsm {
     std::uint64_t bytes = 0;
     UnixTime next_deadline = {};
     UnixTime log_time = {};
+    AppliedCounts applied = {};
   };
   static Reply apply_one(State& state, const Committed& entry, Result<Command>& command);
   void update_figures(const State& state);

@@ -10,7 +10,6 @@
 #include "proa/transport/net_transport.hpp"
 #include "server/admin/call_kinds.hpp"
 #include "server/admin/membership_note.hpp"
-#include "server/process/snapshot_thresholds.hpp"
 #include "server/process/startup_replica.hpp"
 #include "server/process/version.hpp"
 
@@ -293,7 +292,10 @@ void ServerProcess::follow_data() {
   }
   const ReloadableConfig before = raft_->reloadable_config();
   ReloadableConfig config = before;
-  set_snapshot_thresholds(config, settings_, {.data = store_->bytes(), .disk = disk_bytes_});
+  const kv::Store::AppliedCounts applied =
+      since_snapshot_.count(raft_->status().snapshot.index, store_->applied_counts());
+  set_snapshot_thresholds(config, settings_,
+                          {.data = store_->bytes(), .disk = disk_bytes_, .applied = applied});
   config.trailing_logs = settings_.trailing;
   if (is_lost)
     config.trailing_logs = config.snapshot_threshold = config.snapshot_threshold_bytes = UINT64_MAX;

@@ -17,6 +17,7 @@
 #include "server/process/data_directory.hpp"
 #include "server/process/http_service.hpp"
 #include "server/process/listed_addresses.hpp"
+#include "server/process/snapshot_thresholds.hpp"
 #include "server/redis/redis_server.hpp"
 #include "server/replica/raft_replica.hpp"
 
@@ -91,6 +92,7 @@ class ServerProcess {
   std::unique_ptr<HttpService> http_ = {};       ///< nullptr without --http
   std::size_t clients_max_ = 0;
   std::uint64_t disk_bytes_ = 0;
+  AppliedSinceSnapshot since_snapshot_ = {};
   Subscription events_ = {};
   std::vector<ListedServer> unchecked_list_ = {};  ///< --cluster, until the members are known
   bool was_member_ = false;           ///< since then its absence means that it was removed

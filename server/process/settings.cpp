@@ -203,7 +203,7 @@ constexpr std::array<Setting, 19> kSettings{{
     {"election", "TIME",
      "a candidate starts another election after this time without a result (500ms)", set_election},
     {"snapshot_entries", "N",
-     "take a snapshot within a minute after this many log entries (200000, more with much data)",
+     "take a snapshot within a minute after this many commands (200000, more with much data)",
      set_snapshot_entries},
     {"snapshot_bytes", "SIZE",
      "take a snapshot also after this much log, for example 512mb (0, by the size of the data)",

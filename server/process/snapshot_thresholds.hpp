@@ -1,15 +1,34 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
+#include "kv/store.hpp"
 #include "proa/model/config.hpp"
 #include "server/process/settings.hpp"
 
 namespace proa::server {
 
 struct StoredSizes {
-  std::uint64_t data = 0;  ///< memory of keys and values, see kv::Store::bytes
-  std::uint64_t disk = 0;  ///< its capacity; 0: unknown
+  std::uint64_t data = 0;                 ///< memory of keys and values, see kv::Store::bytes
+  std::uint64_t disk = 0;                 ///< its capacity; 0: unknown
+  kv::Store::AppliedCounts applied = {};  ///< since the last snapshot
+};
+
+/// Counts what the store has applied since a snapshot was stored; one that fails changes nothing.
+/// Threads: the loop.
+class AppliedSinceSnapshot {
+ public:
+  /// `snapshot`: the end of the newest one. The counts begin with the first call that names it.
+  kv::Store::AppliedCounts count(LogIndex snapshot, kv::Store::AppliedCounts since_start) {
+    if (std::exchange(snapshot_, snapshot) != snapshot) before_ = since_start;
+    return {.entries = since_start.entries - before_.entries,
+            .commands = since_start.commands - before_.commands};
+  }
+
+ private:
+  LogIndex snapshot_ = {};
+  kv::Store::AppliedCounts before_ = {};
 };
 
 /// Sets the two thresholds of `config`, and how often the number of entries is checked. Thresholds

@@ -23,6 +23,24 @@ TEST(SnapshotThresholds, GrowWithTheData) {
   EXPECT_EQ(thresholds({.data = 2 * kGiB}), EntriesAndBytes(4'194'304, 8 * kGiB));
 }
 
+TEST(SnapshotThresholds, CountEachCommandOfAnEntry) {
+  const StoredSizes sizes{.applied = {.entries = 1000, .commands = 16'000}};
+  EXPECT_EQ(thresholds(sizes).first, 12'500U);
+  EXPECT_EQ(thresholds(sizes, {.snapshot_entries = 32}).first, 2U);
+  EXPECT_EQ(thresholds(sizes, {.snapshot_entries = UINT64_MAX}).first, std::uint64_t{1} << 60);
+  EXPECT_EQ(thresholds({.applied = {.entries = 7, .commands = 7}}, {.snapshot_entries = UINT64_MAX})
+                .first,
+            UINT64_MAX);
+}
+
+TEST(SnapshotThresholds, CountFromTheNewestStoredSnapshot) {
+  using Counts = kv::Store::AppliedCounts;
+  AppliedSinceSnapshot applied;
+  EXPECT_EQ(applied.count(LogIndex{}, {10, 160}), (Counts{10, 160}));
+  EXPECT_EQ(applied.count(LogIndex{10}, {10, 160}), Counts{});
+  EXPECT_EQ(applied.count(LogIndex{10}, {15, 170}), (Counts{5, 10}));
+}
+
 TEST(SnapshotThresholds, KeepTheLogWithinASixteenthOfTheDisk) {
   EXPECT_EQ(thresholds({.data = 2 * kGiB, .disk = 8 * kGiB}).second, kGiB / 2);
 }
