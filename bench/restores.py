@@ -18,6 +18,7 @@ from servers import Cluster, Process  # noqa: E402
 
 VALUE_BYTES = 1024
 MISSED_WRITES = 50_000  # more than the leader keeps behind a snapshot and the follower's socket holds
+TRAILING = 1000  # entries; each has up to 16 writes
 
 
 class Step(NamedTuple):
@@ -42,7 +43,7 @@ def wait_for_restore(follower: Process, index: int) -> None:
 def measure(program: pathlib.Path, folder: pathlib.Path, keys: int, snapshots: int,
             idle_seconds: float) -> list[Step]:
     """`idle_seconds`: after each step. The allocator returns freed memory within about one."""
-    cluster = Cluster(program, folder)
+    cluster = Cluster(program, folder, flags=("--trailing", str(TRAILING)))
     try:
         cluster.start_all()
         leader = cluster.wait_leader()

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -8,6 +9,8 @@
 
 namespace proa::kv {
 namespace {
+
+constexpr std::uint64_t kReservedStepsMax = 128;  ///< a damaged entry may announce many more
 
 template <class Any, class One>
 Result<Any> widened(Result<One> one) {
@@ -73,6 +76,7 @@ class CommandReader {
       PROA_TRY(command.watched, watched());
     }
     PROA_TRY(const std::uint64_t count, from_.number(kStepsPerTransactionMax));
+    command.steps.reserve(std::min(count, kReservedStepsMax));
     for (std::uint64_t i = 0; i < count; ++i) {
       PROA_TRY(const std::uint8_t kind, from_.byte());
       if (kind >= kQueryStep) {

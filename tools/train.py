@@ -84,13 +84,16 @@ def catch_up(cluster: Cluster, leader: str, follower: str) -> None:
         send(cluster.member(leader).clients, 50, 16, 30_000, "-t", "set")
         if needs_snapshot:
             administer(cluster, "snapshot", leader)
-        cluster.start(follower).wait_line("ready")
+        restarted = cluster.start(follower)
+        restarted.wait_line("ready")
+        if needs_snapshot and "restored a snapshot" not in restarted.output():
+            restarted.wait_line("restored a snapshot")
         administer(cluster, "leader", "transfer", follower)  # waits until it has caught up
         administer(cluster, "leader", "transfer", leader)
 
 
 def train_server(program: pathlib.Path, folder: pathlib.Path, with_tls: bool) -> None:
-    cluster = Cluster(program, folder)
+    cluster = Cluster(program, folder, flags=("--trailing", "1000"))  # fewer entries than catch_up writes
     if with_tls:
         cluster.certificates = folder / "tls"
         run(program, "tls", "init", cluster.certificates, "--cluster", cluster.list)

@@ -282,7 +282,7 @@ bool ClientConnection::add_to_batch(DataRequest request, ExpectedReply expected)
     reply_error(refusal->text);
     return true;
   }
-  const auto* const command = std::get_if<kv::Command>(&request);
+  auto* const command = std::get_if<kv::Command>(&request);
   const bool joins_reads =
       command == nullptr && replies_.request_bytes() + expected.request_bytes <= kReadBatchBytesMax;
   if (in_flight(Route::read) > 0 && !joins_reads) return wait_for(Wait::reads);
@@ -300,28 +300,15 @@ bool ClientConnection::add_to_batch(DataRequest request, ExpectedReply expected)
     if (!is_shared) allow_giving_back(reads_.back());
     return true;
   }
+  if (command != nullptr && may_combine(*command)) {
+    combine(std::move(*command), std::move(expected));
+    return true;
+  }
   const SharedBytes entry = command != nullptr ? kv::encode_command(*command)
                                                : encode_as_command(std::get<kv::Query>(request));
   expected.padding_bytes = padding_of(request);
   add_write(entry, route, std::move(expected));
   return true;
-}
-
-void ClientConnection::add_write(const SharedBytes& entry, Route route, ExpectedReply expected) {
-  // The entry has the value of a compressed dump.
-  expected.request_bytes = std::max(expected.request_bytes, entry.size());
-  open_writes_ += {1, expected.request_bytes};
-  session_.server->open_writes->add({1, expected.request_bytes});
-  writes_.push_back(
-      {.command = entry, .done = await_reply(route, std::move(expected)), .client = session_.id});
-}
-
-void ClientConnection::end_write(const ExpectedReply& expected, const Result<kv::Reply>& reply) {
-  OpenWrites& all = *session_.server->open_writes;
-  if (reply || reply.error().code == Errc::not_leader) all.set_lacks_leader(!reply);
-  open_writes_ -= {1, expected.request_bytes};
-  all.remove({1, expected.request_bytes});
-  session_.server->check_memory_again_if_full();
 }
 
 void ClientConnection::allow_giving_back(Read& read) {
@@ -338,6 +325,7 @@ void ClientConnection::allow_giving_back(Read& read) {
 
 void ClientConnection::submit_batches() {
   Replica& replica = *session_.server->replica;
+  end_combining();
   if (!writes_.empty()) {
     // The client's next command must find the memory that these writes free.
     writes_.back().catches_up = session_.server->is_out_of_memory();

@@ -8,6 +8,7 @@
 
 #include "proa/transport/detail/awaited_stream.hpp"
 #include "proa/transport/detail/receive_buffer.hpp"
+#include "server/redis/combined_writes.hpp"
 #include "server/redis/command_table.hpp"
 #include "server/redis/outbox.hpp"
 #include "server/redis/reply_queue.hpp"
@@ -88,10 +89,16 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::size_t& in_flight(Route route) { return in_flight_[static_cast<std::size_t>(route)]; }
   std::size_t in_flight(Route route) const { return in_flight_[static_cast<std::size_t>(route)]; }
   bool add_to_batch(DataRequest request, ExpectedReply expected);
-  void add_write(const SharedBytes& entry, Route route, ExpectedReply expected);
-  void end_write(const ExpectedReply& expected, const Result<kv::Reply>& reply);
   void allow_giving_back(Read& read);
   void submit_batches();
+
+  // In client_writes.cpp.
+  void add_write(const SharedBytes& entry, Route route, ExpectedReply expected);
+  bool may_combine(const kv::Command& command) const;
+  void combine(kv::Command command, ExpectedReply expected);  ///< takes the arguments of request_
+  void end_combining();
+  void begin_write(const ExpectedReply& expected);
+  void end_write(const ExpectedReply& expected, const Result<kv::Reply>& reply);
 
   // In client_transaction.cpp.
   void queue_in_transaction(const CommandSpec& command);  ///< takes the arguments of request_
@@ -157,6 +164,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   resp::RequestParser parser_;
   std::optional<resp::Request> request_ = {};  ///< parsed and not yet handled
   std::vector<Write> writes_ = {};             ///< the next batch
+  CombinedWrites combined_ = {};               ///< they follow writes_
   std::vector<Read> reads_ = {};               ///< the next batch
   std::array<std::size_t, 4> in_flight_ = {};  ///< number of unanswered requests by Route
   bool reads_await_room_ = false;              ///< the replica has given reads_ back

@@ -10,13 +10,6 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-std::string repeated(const std::string& text, int times) {
-  std::string all;
-  for (int i = 0; i < times; ++i)
-    all += text;
-  return all;
-}
-
 struct UnreadPipeline : RedisServerTest {
   Client& connect_without_reading() {
     Client& client = connect();
@@ -71,7 +64,7 @@ TEST_F(UnreadPipeline, StoresShortRepliesUpToTheLimit) {
   Client& client = connect_without_reading();
   client.to_send = repeated("SET k v\r\n", 40'000);
   answer_for(50);
-  EXPECT_EQ(5 * replica->index / 10'000, 16U) << "the limit, and what the stream holds";
+  EXPECT_EQ(5 * replica->executed() / 10'000, 16U) << "the limit, and what the stream holds";
   EXPECT_TRUE(read_all(client) == repeated("+OK\r\n", 40'000));
 }
 
@@ -104,7 +97,7 @@ TEST_F(UnreadPipeline, KeepsMemoryForRequestsWhoseDataWouldFillIt) {
   for (int key = 0; key < 10'000; ++key)
     client.to_send += "SETRANGE " + std::to_string(key) + " 900 x\r\n";
   answer_for(25);
-  EXPECT_GT(replica->index, 1000U);
+  EXPECT_GT(replica->executed(), 1000U);
   EXPECT_EQ(client.to_send.size(), 0U);
 }
 

@@ -44,13 +44,6 @@ TEST_F(LongWorkTest, DoesNotCountTheTimeOfEarlierTurns) {
   EXPECT_EQ(done, "abb");
 }
 
-std::string repeated(std::string_view text, std::size_t count) {
-  std::string all;
-  for (; count > 0; --count)
-    all += text;
-  return all;
-}
-
 std::string bulk(const std::string& text) {
   return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
 }
@@ -70,8 +63,8 @@ TEST_F(ManyBusyClients, RunSlowCommandsInTurns) {
 
 TEST_F(ManyBusyClients, RunALongPipelineInTurns) {
   send(0, repeated("INCR key\r\n", 1000));
-  EXPECT_LT(most_in_a_turn([&] { return replica->writes.size(); }), 500U);
-  EXPECT_EQ(replica->writes.size(), 1000U);
+  EXPECT_LT(most_in_a_turn([&] { return replica->open_commands(); }), 500U);
+  EXPECT_EQ(replica->open_commands(), 1000U);
 }
 
 TEST_F(ManyBusyClients, SubmitLargeOrSlowTransactionsInTurns) {
@@ -199,7 +192,7 @@ TEST_F(ManyBusyClients, DoNotStarveALargeWrite) {
   for (std::size_t client = 2; client < kClients; ++client)
     send(client, repeated("INCR n\r\n", 2000));
   runtime.settle();
-  ASSERT_EQ(replica->writes.size(), OpenWrites::kWritesMax);
+  ASSERT_EQ(replica->open_commands(), OpenWrites::kWritesMax);
   send(0, repeated("INFO\r\n", 200));
   send(1, "SET large " + std::string(2000, 'x') + "\r\n");
   std::size_t answered = 0;
@@ -216,8 +209,8 @@ TEST_F(ManyBusyClients, ResumeTheirWritesInTurns) {
   all_send(repeated("INCR n\r\n", 1000));
   runtime.settle();
   replica->answer_all();
-  EXPECT_LT(most_in_a_turn([&] { return replica->writes.size(); }), 1000U);
-  EXPECT_EQ(replica->writes.size(), kClients * 1000 - OpenWrites::kWritesMax);
+  EXPECT_LT(most_in_a_turn([&] { return replica->open_commands(); }), 1000U);
+  EXPECT_EQ(replica->open_commands(), kClients * 1000 - OpenWrites::kWritesMax);
 }
 
 TEST_F(ManyBusyClients, DoNotHideATransactionFromAWatchThatFails) {
@@ -237,10 +230,10 @@ TEST_F(ManyBusyClients, KeepAPauseThatBeginsWhileTheyWait) {
   send(0, repeated("INCR n\r\n", 1000));
   send(1, "CLIENT PAUSE 5000 WRITE\r\n");
   runtime.advance(4s);
-  EXPECT_GT(replica->writes.size(), 0U);
-  EXPECT_LT(replica->writes.size(), 500U);
+  EXPECT_GT(replica->open_commands(), 0U);
+  EXPECT_LT(replica->open_commands(), 500U);
   runtime.advance(1s);
-  EXPECT_EQ(replica->writes.size(), 1000U);
+  EXPECT_EQ(replica->open_commands(), 1000U);
 }
 
 TEST_F(ManyBusyClients, GetAReplyForEachExecutedWriteAtAStop) {
@@ -250,10 +243,10 @@ TEST_F(ManyBusyClients, GetAReplyForEachExecutedWriteAtAStop) {
   answer_all();
   runtime.advance(11s);  // the clients do not read
   EXPECT_TRUE(stopped);
-  EXPECT_GT(replica->index, 0U);
-  EXPECT_LT(replica->index, 500U);
+  EXPECT_GT(replica->executed(), 0U);
+  EXPECT_LT(replica->executed(), 500U);
   EXPECT_EQ(sum([](const hand::Wire& wire) { return wire.reply.bytes.size(); }),
-            replica->index * std::string_view{"+OK\r\n"}.size());
+            replica->executed() * std::string_view{"+OK\r\n"}.size());
 }
 
 TEST_F(ManyBusyClients, GetAllRepliesInOrderAlsoAfterTheyHaveStoppedSending) {

@@ -38,7 +38,7 @@ struct ManyOpenWrites : RedisServerTest {
 TEST_F(ManyOpenWrites, WaitBeyondTheLimitAndAreAllExecuted) {
   Client& first = fill();
   Client& second = pipeline(1, "MULTI\r\nINCR m\r\nEXEC\r\nGET m\r\n");
-  EXPECT_EQ(replica->writes.size(), OpenWrites::kWritesMax);
+  EXPECT_EQ(replica->open_commands(), OpenWrites::kWritesMax);
   EXPECT_EQ(take_received(second), "+OK\r\n+QUEUED\r\n");
   answer_all_turns();
   EXPECT_THAT(take_received(first),
@@ -55,20 +55,23 @@ TEST_F(ManyOpenWrites, LetATransactionOfGetsPass) {
 TEST_F(ManyOpenWrites, KeepATransactionOfGetsThatFollowsAnOpenWrite) {
   start({.commands_in_flight_max = 2 * OpenWrites::kWritesMax});
   send(pipeline(OpenWrites::kWritesMax, "INCR n\r\n"), "MULTI\r\nGET n\r\nEXEC\r\n");
-  EXPECT_EQ(replica->writes.size(), OpenWrites::kWritesMax);
+  EXPECT_EQ(replica->open_commands(), OpenWrites::kWritesMax);
   EXPECT_THAT(replica->reads, IsEmpty());
 }
 
 TEST_F(ManyOpenWrites, AreNotLimitedWhileThereIsNoLeader) {
   fill();
+  std::size_t open =
+      OpenWrites::kWritesMax + 1000 - FakeReplica::commands_of(replica->writes.back());
   replica->writes.back().done(refused(Errc::not_leader, "no leader is known"));
   replica->writes.pop_back();
   settle();
-  EXPECT_EQ(replica->writes.size(), OpenWrites::kWritesMax + 999);
+  EXPECT_EQ(replica->open_commands(), open);
+  open -= FakeReplica::commands_of(replica->writes.back());
   replica->answer(replica->writes.back());
   replica->writes.pop_back();
   pipeline(1, "INCR n\r\n");
-  EXPECT_EQ(replica->writes.size(), OpenWrites::kWritesMax + 998);
+  EXPECT_EQ(replica->open_commands(), open);
 }
 
 TEST_F(ManyOpenWrites, DoNotHoldUpTheReadsOfOtherClients) {
@@ -92,7 +95,7 @@ TEST_F(ManyOpenWrites, MakeRoomAlsoWhenTheyFail) {
   for (Write& one : std::exchange(replica->writes, {}))
     one.done(fail(Error{.code = Errc::leadership_lost, .detail = "lost"}));
   settle();
-  EXPECT_EQ(replica->writes.size(), 1000U);
+  EXPECT_EQ(replica->open_commands(), 1000U);
 }
 
 TEST_F(ManyOpenWrites, MakeRoomOnceWhenTheirClientIsKilled) {
@@ -100,11 +103,11 @@ TEST_F(ManyOpenWrites, MakeRoomOnceWhenTheirClientIsKilled) {
   Client& other = pipeline(1, "CLIENT KILL ID 1\r\nINCR m\r\n");
   run_for(11s);
   ASSERT_TRUE(killed.ended);
-  EXPECT_EQ(replica->writes.size(), OpenWrites::kWritesMax + 1);
+  EXPECT_EQ(replica->open_commands(), OpenWrites::kWritesMax + 1);
   answer_all_turns();
   EXPECT_EQ(take_received(other), ":1\r\n:1\r\n");
   pipeline(OpenWrites::kWritesMax + 1, "INCR n\r\n");
-  EXPECT_EQ(replica->writes.size(), OpenWrites::kWritesMax);
+  EXPECT_EQ(replica->open_commands(), OpenWrites::kWritesMax);
 }
 
 struct AClientThatAwaitsItsTurn : ManyOpenWrites {};
@@ -155,7 +158,7 @@ TEST_F(AClientThatAwaitsItsTurn, WritesNothingMoreAfterAStop) {
   answer_all_turns();
   run_for(2s);
   EXPECT_TRUE(stopped);
-  EXPECT_EQ(replica->index, OpenWrites::kWritesMax);
+  EXPECT_EQ(replica->executed(), OpenWrites::kWritesMax);
   EXPECT_THAT(first.received, EndsWith(":" + std::to_string(OpenWrites::kWritesMax) + "\r\n"));
   EXPECT_THAT(second.received, IsEmpty());
 }

@@ -18,6 +18,13 @@
 
 namespace proa::server {
 
+inline std::string repeated(std::string_view text, std::size_t count) {
+  std::string all;
+  for (; count > 0; --count)
+    all += text;
+  return all;
+}
+
 class AllWanted final : public Responses {
  public:
   bool wanted(std::size_t) const override { return true; }
@@ -64,6 +71,20 @@ class FakeReplica final : public Replica {
     store.apply({&entry, 1}, responses);
     return std::any_cast<kv::Reply>(responses.response);
   }
+
+  /// Several writes of a pipeline may be one Write.
+  static std::size_t commands_of(const Write& one) {
+    const kv::Command command = *kv::decode_command(one.command);
+    const auto* const transaction = std::get_if<kv::TransactionCommand>(&command);
+    return transaction == nullptr ? 1 : transaction->steps.size();
+  }
+  std::size_t open_commands() const {
+    std::size_t all = 0;
+    for (const Write& one : writes)
+      all += commands_of(one);
+    return all;
+  }
+  std::uint64_t executed() const { return store.applied_counts().commands; }
 
   kv::Store store;
   std::uint64_t index = 0;

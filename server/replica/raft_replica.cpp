@@ -213,10 +213,10 @@ void RaftReplica::write(std::vector<Write> batch) {
     return parts_.runtime->loop().post(
         [batch = std::move(batch), why = not_leader()]() mutable { fail_all(batch, why); });
   }
-  if (!leads()) forwarded_writes_ += batch.size();
   std::vector<CommandWithExtensions> commands;
   commands.reserve(batch.size());
   for (Write& one : batch) {
+    if (!leads()) forwarded_writes_ += one.requests;
     commands.push_back({.command = std::move(one.command), .client = one.client});
     if (one.catches_up) one.done = after_catching_up(std::move(one.done));
   }

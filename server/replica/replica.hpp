@@ -38,6 +38,7 @@ struct Write {
   std::uint64_t client = 0;
   /// A follower has the reply before it has applied the write. With this it catches up first.
   bool catches_up = false;
+  std::size_t requests = 1;  ///< of the client, which the command combines
 };
 struct Read {
   kv::Query query = {};

@@ -121,14 +121,35 @@ TEST_F(RedisCluster, AFollowerReturnsTheErrorsOfTheStore) {
                          .text = "ERR value is not an integer or out of range"}));
 }
 
+TEST_F(RedisCluster, APipelineOfWritesTakesFewEntriesAlsoThroughAFollower) {
+  for (const std::size_t server : {leader(), follower()}) {
+    ASSERT_EQ(ask(server, {"SET", "n", "0"}), kOk);
+    const LogIndex before = cluster.raft(leader())->status().last_log.index;
+    int replies = 0;
+    client.ask_all(cluster.client_address(server),
+                   std::vector<SimClient::Arguments>(48, {"INCR", "n"}), 20s,
+                   [&](const std::optional<ClientReply>& reply) {
+                     EXPECT_EQ(reply.value().text, std::to_string(++replies));
+                   });
+    ASSERT_TRUE(cluster.run_for(1s));
+    EXPECT_EQ(replies, 48);
+    EXPECT_EQ(cluster.raft(leader())->status().last_log.index, before + 3);
+  }
+  EXPECT_THAT(ask(follower(), {"INFO"})->text, ::testing::HasSubstr("\nforwarded_writes:49\r"));
+}
+
 // A follower has the reply to a write before it has applied the write.
 TEST_F(RedisCluster, AWriteAtAFollowerFindsTheMemoryThatTheOneBeforeHasFreed) {
-  for (const std::vector<std::string_view>& freeing :
-       {std::vector<std::string_view>{"DEL", "large"}, {"FLUSHALL"}}) {
+  using Pipeline = std::vector<SimClient::Arguments>;
+  for (const Pipeline& freeing : {Pipeline{{"DEL", "large"}}, Pipeline{{"FLUSHALL"}},
+                                  Pipeline{{"DEL", "k"}, {"DEL", "large"}}}) {
     EXPECT_EQ(ask(follower(), {"SETRANGE", "large", "2000000", "x"})->text, "2000001");
     ASSERT_TRUE(cluster.run_for(1s));
     EXPECT_THAT(ask(follower(), {"SET", "k", "v"})->text, ::testing::StartsWith("OOM"));
-    ask(follower(), freeing);
+    client.ask_all(cluster.client_address(follower()), freeing, 20s,
+                   [](const std::optional<ClientReply>& reply) { EXPECT_TRUE(reply); });
+    while (client.busy() && cluster.step()) {
+    }
     EXPECT_EQ(ask(follower(), {"SET", "k", "v"}), kOk);
   }
 }

@@ -3,7 +3,7 @@
 
     rolling_upgrade.py OLD_PROGRAM NEW_PROGRAM
 
-After each step every server leads once, and takes a write and a read through each server. While old and new
+After each step every server leads once, and takes writes and a read through each server. While old and new
 servers run together, a new server gets a snapshot from an old leader, and an old server gets one from a new
 leader. At the end every acknowledged write must be on every server. Takes up to five minutes: old programs
 take snapshots at intervals only.
@@ -72,6 +72,7 @@ class Upgrade:
     def __init__(self, old: str, new: str, directory: str) -> None:
         self.old, self.new = old, new
         self.cluster = Cluster(old, directory, flags=["--snapshot-entries", "1000", "--trailing", "50"])
+        self.pipelined: dict[str, str] = {}
 
     def run(self) -> None:
         cluster = self.cluster
@@ -94,7 +95,7 @@ class Upgrade:
         self.lead_in_turn()
         writer.wait_for_more()
         written = writer.end()
-        self.check(written)
+        self.check(written | self.pipelined)
         print(f"{len(written)} acknowledged writes: every one of them is on all servers")
 
     def replace(self, name: str) -> None:
@@ -127,12 +128,14 @@ class Upgrade:
         wait_until(is_healthy, "every member has a vote and has caught up")
 
     def lead_in_turn(self) -> None:
-        """Each server forwards a write and a read to each leader."""
+        """Each server forwards writes and a read to each leader."""
         for leader in self.cluster.members:
             self.lead(leader.name)
             for member in self.cluster.members:
                 with contextlib.closing(Client(member.clients)) as client:
                     write_and_read(client, "leader", f"{leader.name} through {member.name}")
+                    key = f"pipeline:{len(self.pipelined)}"
+                    self.pipelined[key] = write_in_pipeline(client, key)
 
     def lead(self, name: str) -> None:
         """Hands leadership over. A leader refuses this while another transfer is under way."""
@@ -186,6 +189,13 @@ def write_and_read(client: Client, key: str, value: str) -> None:
         return False
 
     wait_until(is_acknowledged, f"{key}={value} is acknowledged and read")
+
+
+def write_in_pipeline(client: Client, key: str) -> str:
+    """A newer server makes one entry of these writes. Returns the value."""
+    replies = client.pipeline([("DEL", key), ("SET", key, 1), ("INCR", key), ("APPEND", key, 0)])
+    expect(replies == [0, "OK", 2, 2], f"a pipeline of writes has its replies: {replies}")
+    return "20"
 
 
 def wait_until(holds: Callable[[], bool], what: str) -> None:

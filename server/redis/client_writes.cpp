@@ -1,0 +1,63 @@
+#include <algorithm>
+#include <utility>
+
+#include "server/redis/client_connection.hpp"
+
+// The entries that a connection has for the log. Each request counts in OpenWrites until it is
+// answered, also if it shares its entry.
+
+namespace proa::server {
+
+void ClientConnection::add_write(const SharedBytes& entry, Route route, ExpectedReply expected) {
+  end_combining();
+  // The entry has the value of a compressed dump.
+  expected.request_bytes = std::max(expected.request_bytes, entry.size());
+  begin_write(expected);
+  writes_.push_back(
+      {.command = entry, .done = await_reply(route, std::move(expected)), .client = session_.id});
+}
+
+/// Not while there is no leader: OpenWrites has no limit then, and that of Raft counts entries.
+bool ClientConnection::may_combine(const kv::Command& command) const {
+  const bool is_in_pipeline = combined_.size() > 0 || unread_bytes() > 0;
+  return is_in_pipeline && !session_.server->open_writes->lacks_leader() &&
+         CombinedWrites::may_combine(command, *request_);
+}
+
+void ClientConnection::combine(kv::Command command, ExpectedReply expected) {
+  begin_write(expected);
+  ++in_flight(Route::write);
+  const std::uint64_t number = replies_.add(std::move(expected));
+  if (!combined_.has_room_for(*request_, number)) end_combining();
+  combined_.add(std::move(command), *request_, number);
+}
+
+void ClientConnection::end_combining() {
+  const std::size_t writes = combined_.size();
+  if (writes == 0) return;
+  ReplyDone done = [weak = weak_from_this(), first = combined_.first_reply(),
+                    writes](Result<kv::Reply> reply) {
+    const auto self = weak.lock();
+    for (std::size_t i = 0; self != nullptr && i < writes; ++i)
+      self->on_reply(first + i, Route::write, CombinedWrites::reply_to(i, reply, writes));
+  };
+  writes_.push_back({.command = std::exchange(combined_, {}).encode(),
+                     .done = std::move(done),
+                     .client = session_.id,
+                     .requests = writes});
+}
+
+void ClientConnection::begin_write(const ExpectedReply& expected) {
+  open_writes_ += {1, expected.request_bytes};
+  session_.server->open_writes->add({1, expected.request_bytes});
+}
+
+void ClientConnection::end_write(const ExpectedReply& expected, const Result<kv::Reply>& reply) {
+  OpenWrites& all = *session_.server->open_writes;
+  if (reply || reply.error().code == Errc::not_leader) all.set_lacks_leader(!reply);
+  open_writes_ -= {1, expected.request_bytes};
+  all.remove({1, expected.request_bytes});
+  session_.server->check_memory_again_if_full();
+}
+
+}  // namespace proa::server
