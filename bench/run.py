@@ -307,7 +307,8 @@ def main():
         text, bars = PARTS[part](arguments)
         for block in text:
             print(block + "\n", flush=True)
-        if arguments.docs:
+        was_skipped = not text and all(bar.figure is None for bar in bars)
+        if arguments.docs and not was_skipped:
             write_to_docs(part, "\n\n".join([*text, tables.bar_table(bars)] if bars else text))
         all_bars += bars
     if all_bars:
