@@ -17,11 +17,14 @@ void ClientConnection::add_write(const SharedBytes& entry, Route route, Expected
       {.command = entry, .done = await_reply(route, std::move(expected)), .client = session_.id});
 }
 
-/// Not while there is no leader: OpenWrites has no limit then, and that of Raft counts entries.
+/// Not with few writes: the leader counts entries to wait for the callers of a round, so their
+/// rounds would be smaller. Nor without a leader: then only the limit of Raft holds, which counts
+/// entries.
 bool ClientConnection::may_combine(const kv::Command& command) const {
   const bool is_in_pipeline = combined_.size() > 0 || unread_bytes() > 0;
-  return is_in_pipeline && !session_.server->open_writes->lacks_leader() &&
-         CombinedWrites::may_combine(command, *request_);
+  const OpenWrites& open = *session_.server->open_writes;
+  return is_in_pipeline && open.writes() >= session_.server->options.open_writes_to_combine &&
+         !open.lacks_leader() && CombinedWrites::may_combine(command, *request_);
 }
 
 void ClientConnection::combine(kv::Command command, ExpectedReply expected) {

@@ -11,7 +11,7 @@ namespace {
 using ::testing::ElementsAre;
 
 struct WritesOfAPipeline : ManyClients {
-  void SetUp() override { start(1); }
+  void SetUp() override { start(1, {.open_writes_to_combine = 0}); }
 
   /// The number of commands in each entry that the replica gets.
   std::vector<std::size_t> entries_of(const std::string& pipeline) {
@@ -30,6 +30,17 @@ struct WritesOfAPipeline : ManyClients {
     return received(0);
   }
 };
+
+struct FewOpenWrites : WritesOfAPipeline {
+  void SetUp() override { start(1); }
+};
+
+TEST_F(FewOpenWrites, HaveAnEntryEach) {
+  std::vector<std::size_t> expected(64, 1);
+  EXPECT_EQ(entries_of(repeated("INCR n\r\n", 64)), expected);
+  expected.push_back(6);
+  EXPECT_EQ(entries_of(repeated("INCR n\r\n", 70)), expected);
+}
 
 TEST_F(WritesOfAPipeline, ShareAnEntryUpToTheLimits) {
   const auto request = [](std::size_t bytes) {

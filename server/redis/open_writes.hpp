@@ -44,6 +44,7 @@ class OpenWrites : public std::enable_shared_from_this<OpenWrites> {
   /// Without a leader there is no limit. Each turn of writes would wait for one anew.
   void set_lacks_leader(bool lacks) { lacks_leader_ = lacks; }
   bool lacks_leader() const { return lacks_leader_; }
+  std::size_t writes() const { return open_.writes; }
 
  private:
   bool has_room() const { return lacks_leader_ || open_.is_below({kWritesMax, kBytesMax}); }

@@ -11,7 +11,7 @@
 
 namespace proa::server {
 
-/// Each limit but clients_max, memory_max and long_work_max is for one connection.
+/// The limits for commands, bytes and idle time are for one connection.
 struct RedisServerOptions {
   std::size_t clients_max = 10000;
   std::size_t commands_in_flight_max = 4096;  ///< accepted and not yet answered
@@ -25,6 +25,8 @@ struct RedisServerOptions {
   std::uint64_t memory_max = 0;
   Duration idle_max = {};  ///< a client is disconnected after it; 0: never
   Duration long_work_max = std::chrono::milliseconds{5};  ///< see LongWork and OpenWrites
+  /// With fewer unanswered writes of all clients, each has an entry of its own; see CombinedWrites.
+  std::size_t open_writes_to_combine = 64;
 };
 
 }  // namespace proa::server

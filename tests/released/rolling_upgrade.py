@@ -192,10 +192,10 @@ def write_and_read(client: Client, key: str, value: str) -> None:
 
 
 def write_in_pipeline(client: Client, key: str) -> str:
-    """A newer server makes one entry of these writes. Returns the value."""
-    replies = client.pipeline([("DEL", key), ("SET", key, 1), ("INCR", key), ("APPEND", key, 0)])
-    expect(replies == [0, "OK", 2, 2], f"a pipeline of writes has its replies: {replies}")
-    return "20"
+    """A newer server makes one entry of several of these writes. Returns the value."""
+    replies = client.pipeline([("SET", key, 1), ("DEL", key), ("INCR", key), ("APPEND", key, 0)] * 25)
+    expect(replies == ["OK", 1, 1, 2] * 25, f"a pipeline of writes has its replies: {replies}")
+    return "10"
 
 
 def wait_until(holds: Callable[[], bool], what: str) -> None:
