@@ -41,7 +41,10 @@ TEST_F(ClientConnectionTest, PipelinedWritesGoToTheReplicaTogether) {
   start();
   Client& client = connect();
   send(client, "INCR n\r\nINCR n\r\nINCR n\r\n");
-  EXPECT_EQ(replica->open_commands(), 3U);
+  std::size_t given = 0;
+  for (const std::size_t batch : replica->write_batches)
+    given += batch;
+  EXPECT_EQ(given, 3U);
   EXPECT_EQ(take_received(client), "");
   answer();
   EXPECT_EQ(take_received(client), ":1\r\n:2\r\n:3\r\n");
@@ -167,9 +170,9 @@ TEST_F(ClientConnectionTest, AcceptsNoMoreCommandsThanTheLimit) {
   for (int i = 0; i < 10; ++i)
     text += "INCR n\r\n";
   send(client, text);
-  EXPECT_EQ(replica->open_commands(), 4U);
+  EXPECT_EQ(replica->writes.size(), 4U);
   answer();
-  EXPECT_EQ(replica->open_commands(), 4U);
+  EXPECT_EQ(replica->writes.size(), 4U);
   answer();
   answer();
   EXPECT_EQ(take_received(client), ":1\r\n:2\r\n:3\r\n:4\r\n:5\r\n:6\r\n:7\r\n:8\r\n:9\r\n:10\r\n");

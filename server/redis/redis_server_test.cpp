@@ -48,8 +48,7 @@ TEST_F(RedisServerTest, RefusesWithTheErrorsOfRedis) {
 TEST_F(RedisServerTest, AnErrorSaysWhetherTheWriteWasExecuted) {
   start();
   Client& client = connect();
-  for (int write = 0; write < 3; ++write)
-    send(client, "INCR n\r\n");
+  send(client, "INCR n\r\nINCR n\r\nINCR n\r\n");
   auto writes = std::exchange(replica->writes, {});
   writes[0].done(fail(Error{.code = Errc::leadership_lost, .detail = "lost"}));
   writes[1].done(refused(Errc::not_leader, "no leader"));
