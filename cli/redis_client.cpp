@@ -107,12 +107,16 @@ Result<resp::ClientReply> RedisClient::run(const Command& command) {
   return std::move(replies.front());
 }
 
-Result<std::vector<resp::ClientReply>> RedisClient::run_all(const std::vector<Command>& commands) {
+Result<void> RedisClient::send_all(const std::vector<Command>& commands) {
   if (socket_ < 0) PROA_TRY(connect());
   std::string bytes;
   for (const Command& command : commands)
     bytes += resp::encode_request({command.begin(), command.end()});
-  PROA_TRY(send(bytes));
+  return send(bytes);
+}
+
+Result<std::vector<resp::ClientReply>> RedisClient::run_all(const std::vector<Command>& commands) {
+  PROA_TRY(send_all(commands));
   std::vector<resp::ClientReply> replies;
   for (std::size_t number = 0; number < commands.size(); ++number) {
     PROA_TRY(resp::ClientReply reply, receive());

@@ -25,11 +25,13 @@ class RedisClient {
   /// any of the commands may have been executed.
   Result<resp::ClientReply> run(const Command& command);
   Result<std::vector<resp::ClientReply>> run_all(const std::vector<Command>& commands);
+  /// run_all() in steps: call receive() once for each command, but not after an error.
+  Result<void> send_all(const std::vector<Command>& commands);
+  Result<resp::ClientReply> receive();
 
  private:
   Result<void> connect();
   Result<void> send(std::string_view bytes);
-  Result<resp::ClientReply> receive();
   Failure lost(Outcome outcome, const std::string& what);
   void disconnect();
 

@@ -12,13 +12,6 @@ using testing::Operation;
 /// For one key with some 2000 operations. Each step remembers a bit for each of them.
 constexpr testing::SearchLimits kSearch = {.steps_max = 1'000'000};
 
-/// Every error but TIMEOUT says that the server did not execute the request.
-RequestResult result_of(const std::optional<ClientReply>& reply) {
-  if (!reply) return RequestResult::unknown;
-  if (reply->type != ReplyType::error) return RequestResult::done;
-  return reply->text.starts_with("TIMEOUT") ? RequestResult::unknown : RequestResult::not_executed;
-}
-
 /// The answer in the terms of testing::Operation. Not for errors.
 testing::Value answer_to(Operation::Kind kind, const ClientReply& reply) {
   // EXISTS, DEL, PEXPIRE and PERSIST answer 0 if they find no such key.
@@ -39,6 +32,12 @@ testing::Value answer_to(Operation::Kind kind, const ClientReply& reply) {
 }
 
 }  // namespace
+
+RequestResult result_of(const std::optional<ClientReply>& reply) {
+  if (!reply) return RequestResult::unknown;
+  if (reply->type != ReplyType::error) return RequestResult::done;
+  return reply->text.starts_with("TIMEOUT") ? RequestResult::unknown : RequestResult::not_executed;
+}
 
 RequestResult ClientHistory::add(Operation operation, const std::optional<ClientReply>& reply,
                                  Instant answered) {

@@ -13,6 +13,8 @@ namespace proa::redis {
 
 /// What a client knows after a request.
 enum class RequestResult : std::uint8_t { done, not_executed, unknown };
+/// Every error but TIMEOUT says that the server did not execute the request.
+RequestResult result_of(const std::optional<resp::ClientReply>& reply);
 
 /// The requests of all Redis clients and their replies, by key. Threads: one at a time.
 class ClientHistory {

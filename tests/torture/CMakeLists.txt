@@ -3,7 +3,8 @@ if(TARGET proa_cli)
   proa_executable(torture
     LAYER   11
     DEPS    cli testing
-    SOURCES clients.cpp nemesis.cpp torture.cpp ../redis/client_history.cpp ../redis/requests.cpp
+    SOURCES clients.cpp nemesis.cpp pipelined_counters.cpp torture.cpp
+            ../redis/client_history.cpp ../redis/requests.cpp
     LINK    CLI11::CLI11)
   # The second shows that the first can find a lost write: its servers do not sync their logs.
   add_test(NAME torture.short

@@ -25,7 +25,8 @@ Instant now() {
       std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch())};
 }
 
-Clients::Clients(const std::vector<std::string>& addresses, std::string round, std::uint64_t seed)
+Clients::Clients(const std::vector<std::string>& addresses, std::string round, std::uint64_t seed,
+                 bool pipelines)
     : round_(std::move(round)) {
   Random seeds{seed};
   for (const std::string& address : addresses) {
@@ -34,6 +35,10 @@ Clients::Clients(const std::vector<std::string>& addresses, std::string round, s
         run(address, number, own);
       });
     }
+    if (!pipelines) continue;
+    PipelinedCounters& counters =
+        pipelined_.emplace_back(round_ + ":p" + std::to_string(pipelined_.size()));
+    threads_.emplace_back([this, address, &counters] { run_pipelines(address, counters); });
   }
 }
 
@@ -50,6 +55,12 @@ void Clients::run(const std::string& address, std::size_t number, std::uint64_t 
     if (send(client, number, draw(random)) == RequestResult::done) continue;
     std::this_thread::sleep_for(kPauseAfterFailure);
   }
+}
+
+void Clients::run_pipelines(const std::string& address, PipelinedCounters& counters) {
+  RedisClient client{address, kReplyLimit};
+  while (!stopping_)
+    if (!counters.send(client)) std::this_thread::sleep_for(kPauseAfterFailure);
 }
 
 redis::Request Clients::draw(Random& random) {
@@ -89,7 +100,22 @@ std::optional<std::string> Clients::read_all(const std::string& address) {
     if (send(client, threads_.size(), redis::read_of(key)) == RequestResult::done) continue;
     return (address + " does not answer a read of ").append(key);
   }
+  for (PipelinedCounters& counters : pipelined_)
+    if (!counters.read_all(client)) return address + " does not answer a read of a counter";
   return std::nullopt;
+}
+
+std::optional<std::string> Clients::violation() const {
+  for (const PipelinedCounters& counters : pipelined_)
+    if (counters.violation()) return counters.violation();
+  return history_.violation();
+}
+
+Tally Clients::tally() const {
+  Tally all = tally_;
+  for (const PipelinedCounters& counters : pipelined_)
+    all.pipelined_writes += counters.acknowledged();
+  return all;
 }
 
 }  // namespace proa::torture

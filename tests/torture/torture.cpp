@@ -1,7 +1,8 @@
 // Goal: crashes lose no acknowledged write, and every history is linearizable.
 // Method: three real servers whose files keep unsynced writes in the process, so that SIGKILL loses
 // them like a power cut. Random servers get SIGKILL and SIGSTOP under load. After each round all
-// servers run, every key is read at each of them, and the history is checked.
+// servers run, every key is read at each of them, and the history is checked. Every second round
+// also has long pipelines.
 //
 //   torture --program PATH [--rounds 20] [--seed N] [--without-syncs --limit SECONDS]
 //
@@ -90,9 +91,11 @@ class Torture {
     std::vector<std::string> addresses;
     for (std::size_t which = 0; which < Servers::kCount; ++which)
       addresses.push_back(servers_.clients(which));
-    Clients clients{addresses, "r" + std::to_string(number), random_.next()};
+    // Pipelines slow the other clients. Without syncs, the history has to show the lost write.
+    const bool pipelines = number % 2 == 0 && !options_.without_syncs;
+    Clients clients{addresses, "r" + std::to_string(number), random_.next(), pipelines};
     const std::optional<std::string> stuck = strike_and_read(number, clients, addresses);
-    if (auto why = clients.history().violation())
+    if (auto why = clients.violation())
       return Finding{.kind = Finding::Kind::lost_write, .text = *std::move(why)};
     if (stuck) return Finding{.kind = Finding::Kind::stuck, .text = *stuck};
     return std::nullopt;
@@ -132,13 +135,15 @@ class Torture {
     const Strikes& strikes = nemesis_.strikes();
     std::printf(
         "round %llu: %llu writes acknowledged, %llu reads, %llu refused, %llu unknown; "
+        "%llu writes in pipelines; "
         "recovered in %lld ms; so far %llu kills (%llu of a majority), %llu pauses\n",
         static_cast<unsigned long long>(number),
         static_cast<unsigned long long>(tally.acknowledged_writes),
         static_cast<unsigned long long>(tally.reads),
         static_cast<unsigned long long>(tally.refused),
-        static_cast<unsigned long long>(tally.unknown), static_cast<long long>(recovery / 1ms),
-        static_cast<unsigned long long>(strikes.kills),
+        static_cast<unsigned long long>(tally.unknown),
+        static_cast<unsigned long long>(tally.pipelined_writes),
+        static_cast<long long>(recovery / 1ms), static_cast<unsigned long long>(strikes.kills),
         static_cast<unsigned long long>(strikes.kills_of_majority),
         static_cast<unsigned long long>(strikes.pauses));
     std::fflush(stdout);
