@@ -65,16 +65,19 @@ std::size_t commands_in(const Result<Command>& entry) {
   return transaction == nullptr ? 1 : std::max<std::size_t>(transaction->steps.size(), 1);
 }
 
-/// Decodes a few entries from `position` on.
-void decode_next(std::span<const Committed> batch, std::size_t position, const Responses& responses,
-                 std::vector<Result<Command>>& commands) {
+/// Decodes a few entries from `position` on. Returns how many commands they have in the log.
+std::size_t decode_next(std::span<const Committed> batch, std::size_t position,
+                        const Responses& responses, std::vector<Result<Command>>& commands) {
   const std::size_t end = std::min(batch.size(), position + Prefetcher::kRequests);
   commands.clear();
   commands.reserve(end - position);
+  std::size_t count = 0;
   for (; position < end; ++position) {
     Result<Command>& command = commands.emplace_back(decode_command(batch[position].command));
+    count += commands_in(command);
     if (command && !responses.wanted(position)) drop_last_queries(*command);
   }
+  return count;
 }
 
 }  // namespace
@@ -84,12 +87,11 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
     Prefetcher prefetcher{state.table};
     std::vector<Result<Command>> commands;
     for (std::size_t position = 0; position < batch.size();) {
-      decode_next(batch, position, responses, commands);
+      state.applied.commands += decode_next(batch, position, responses, commands);
       for (const Result<Command>& command : commands)
         if (command) prefetcher.add(*command);
       prefetcher.run();
       for (Result<Command>& command : commands) {
-        state.applied.commands += commands_in(command);
         Reply reply = apply_one(state, batch[position], command);
         if (responses.wanted(position)) responses.set(position, std::move(reply));
         ++position;

@@ -178,6 +178,16 @@ TEST(Store, SetsOnlyWantedResponses) {
   EXPECT_EQ(store.key_count(), 1U);
 }
 
+TEST(Store, CountsQueriesAsCommandsAlsoIfNoReplyIsWanted) {
+  const QueryStep get{.keys = {view_of("k")}};
+  const SharedBytes bytes = encode_command(TransactionCommand{.steps = {FlushCommand{}, get, get}});
+  const Committed entry{.index = LogIndex{1}, .command = bytes};
+  Store store;
+  NoneWanted responses;
+  store.apply({&entry, 1}, responses);
+  EXPECT_EQ(store.applied_counts().commands, 3U);
+}
+
 TEST(Store, CountsTheWorkOfQueriesBeforeAWriteAlsoIfNoReplyIsWanted) {
   const std::string text(2000, 'x');  // LCS refuses it quickly, and counts its limit as work
   const ByteView key = view_of("k");
