@@ -2,7 +2,6 @@
 
 #include <array>
 #include <cstdint>
-#include <span>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -192,8 +191,6 @@ Query query_of(const QueryStep& step);
 /// counts and the offset are LEB128. Asserts the limits of limits.hpp except kCommandBytesMax; the
 /// parser of requests checks them.
 SharedBytes encode_command(const Command& command);
-/// The bytes of a transaction with these steps and without watched keys. None may be a transaction.
-SharedBytes encode_transaction(std::span<const Command> steps);
 
 /// Errors: unsupported_protocol, a newer version wrote it; corrupt.
 Result<Command> decode_command(ByteView bytes);

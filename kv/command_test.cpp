@@ -57,18 +57,6 @@ TEST(CommandEncoding, HasVersion2ForWhatVersion1CannotExpress) {
             "1016b");
 }
 
-// DEL and MSET have other bytes in version 2, which one step can make necessary.
-TEST(CommandEncoding, OfCommandsAsATransactionIsThatOfItsSteps) {
-  const ByteView k = view_of("k");
-  const DeleteCommand remove{.keys = {k}};
-  const SetManyCommand set{.pairs = {{k, k}}};
-  const SetDeadlineCommand persist{.key = k};
-  EXPECT_EQ(encode_transaction(std::vector<Command>{remove, set}),
-            encode_command(TransactionCommand{.steps = {remove, set}}));
-  EXPECT_EQ(encode_transaction(std::vector<Command>{remove, persist, set}),
-            encode_command(TransactionCommand{.steps = {remove, persist, set}}));
-}
-
 // Version 1 has neither the newer commands nor the newer queries.
 TEST(CommandEncoding, RefusesNewCommandsInVersion1) {
   for (const std::string_view bytes :

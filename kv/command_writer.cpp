@@ -196,24 +196,6 @@ SharedBytes encode_command(const Command& command) {
   return bytes.take();
 }
 
-SharedBytes encode_transaction(std::span<const Command> steps) {
-  PROA_ASSERT(steps.size() <= kStepsPerTransactionMax);
-  const bool needs_version_2 = std::ranges::any_of(
-      steps, [](const Command& step) { return std::visit(NeedsVersion2{}, step); });
-  const std::uint8_t version = needs_version_2 ? kCommandVersion2 : kCommandVersion1;
-  ByteWriter bytes;
-  bytes.byte(version);
-  bytes.byte(static_cast<std::uint8_t>(CommandKind::transaction));
-  if (needs_version_2) bytes.number(0);  // of watched keys
-  bytes.number(steps.size());
-  for (const Command& step : steps) {
-    PROA_ASSERT(!std::holds_alternative<TransactionCommand>(step));
-    bytes.byte(static_cast<std::uint8_t>(step.index()));
-    std::visit(CommandWriter{bytes, version}, step);
-  }
-  return bytes.take();
-}
-
 SharedBytes encode_query(const Query& query) {
   ByteWriter bytes;
   bytes.byte(static_cast<std::uint8_t>(query.kind));

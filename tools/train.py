@@ -38,8 +38,8 @@ def send(port: int, clients: int, pipeline: int, requests: int, *words: str) -> 
         "-n", requests, "-q", *words)
 
 
-def send_transactions(client: Client) -> None:
-    """redis-benchmark sends none."""
+def send_batches(client: Client) -> None:
+    """Transactions, and pipelines of different commands. redis-benchmark sends neither."""
     draw = random.Random(1)
     for _ in range(1000):
         keys = [f"t:{draw.randrange(KEYS)}" for _ in range(40)]
@@ -47,6 +47,7 @@ def send_transactions(client: Client) -> None:
         client.pipeline([("MULTI",), *(("GET", key) for key in keys), ("EXEC",)])
         client.pipeline([command.split() for key in keys[:20] for command in
                          ("MULTI", f"INCR {key}", f"EXPIRE {key} 2", "EXEC", f"GET {key}")])
+        client.pipeline([command for key in keys * 4 for command in (("SET", key, 1), ("GET", key))])
 
 
 def administer(cluster: Cluster, *words: str) -> None:
@@ -72,7 +73,7 @@ def serve_clients(cluster: Cluster, leader: str, follower: str) -> None:
     send(port, 8, 1, 500, "-t", "set,get", "-d", "100000", "-r", "10")
     for command in OTHER_COMMANDS:
         send(port, 20, 8, 20_000, *command)
-    send_transactions(cluster.client(leader))
+    send_batches(cluster.client(leader))
     send(cluster.member(follower).clients, 50, 1, 20_000, "-t", "set,get")
     send(cluster.member(follower).clients, 50, 16, 100_000, "-t", "set,get")
 

@@ -282,7 +282,7 @@ bool ClientConnection::add_to_batch(DataRequest request, ExpectedReply expected)
     reply_error(refusal->text);
     return true;
   }
-  auto* const command = std::get_if<kv::Command>(&request);
+  const auto* const command = std::get_if<kv::Command>(&request);
   const bool joins_reads =
       command == nullptr && replies_.request_bytes() + expected.request_bytes <= kReadBatchBytesMax;
   if (in_flight(Route::read) > 0 && !joins_reads) return wait_for(Wait::reads);
@@ -300,8 +300,8 @@ bool ClientConnection::add_to_batch(DataRequest request, ExpectedReply expected)
     if (!is_shared) allow_giving_back(reads_.back());
     return true;
   }
-  if (command != nullptr && may_combine(*command)) {
-    combine(std::move(*command), std::move(expected));
+  if (const auto needed = size_if_combined(request)) {
+    combine(std::move(request), *needed, route, std::move(expected));
     return true;
   }
   const SharedBytes entry = command != nullptr ? kv::encode_command(*command)

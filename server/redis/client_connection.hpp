@@ -94,8 +94,10 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
 
   // In client_writes.cpp.
   void add_write(const SharedBytes& entry, Route route, ExpectedReply expected);
-  bool may_combine(const kv::Command& command) const;
-  void combine(kv::Command command, ExpectedReply expected);  ///< takes the arguments of request_
+  std::optional<CombinedWrites::Size> size_if_combined(const DataRequest& request) const;
+  /// Takes the arguments of request_.
+  void combine(DataRequest&& request, CombinedWrites::Size needed, Route route,
+               ExpectedReply expected);
   void end_combining();
   void begin_write(const ExpectedReply& expected);
   void end_write(const ExpectedReply& expected, const Result<kv::Reply>& reply);

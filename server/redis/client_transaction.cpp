@@ -47,22 +47,6 @@ std::size_t restored_bytes_of(const DataRequest& request) {
   return restore == nullptr ? 0 : restore->value.size();
 }
 
-/// The step points into the request.
-kv::Step step_of(const DataRequest& request) {
-  if (const auto* const query = std::get_if<kv::Query>(&request)) return kv::step_of(*query);
-  return std::visit(
-      [](const auto& command) -> kv::Step {
-        if constexpr (std::is_same_v<std::remove_cvref_t<decltype(command)>,
-                                     kv::TransactionCommand>) {
-          PROA_ASSERT(false);  // no DataCommand returns one
-          return kv::QueryStep{};
-        } else {
-          return command;
-        }
-      },
-      std::get<kv::Command>(request));
-}
-
 bool is_step(const QueuedCommand& queued) {
   return std::holds_alternative<DataCommand>(queued.command->run) && queued.refusal.empty();
 }

@@ -20,29 +20,33 @@ void ClientConnection::add_write(const SharedBytes& entry, Route route, Expected
 /// Not with few writes: the leader counts entries to wait for the callers of a round, so their
 /// rounds would be smaller. Nor without a leader: then only the limit of Raft holds, which counts
 /// entries.
-bool ClientConnection::may_combine(const kv::Command& command) const {
+std::optional<CombinedWrites::Size> ClientConnection::size_if_combined(
+    const DataRequest& request) const {
   const bool is_in_pipeline = combined_.size() > 0 || unread_bytes() > 0;
   const OpenWrites& open = *session_.server->open_writes;
-  return is_in_pipeline && open.writes() >= session_.server->options.open_writes_to_combine &&
-         !open.lacks_leader() && CombinedWrites::may_combine(command, *request_);
+  const bool combines = is_in_pipeline && !open.lacks_leader() &&
+                        open.writes() >= session_.server->options.open_writes_to_combine;
+  return combines ? CombinedWrites::size_of(request, *request_) : std::nullopt;
 }
 
-void ClientConnection::combine(kv::Command command, ExpectedReply expected) {
+void ClientConnection::combine(DataRequest&& request, CombinedWrites::Size needed, Route route,
+                               ExpectedReply expected) {
   begin_write(expected);
-  ++in_flight(Route::write);
+  ++in_flight(route);
   const std::uint64_t number = replies_.add(std::move(expected));
-  if (!combined_.has_room_for(*request_, number)) end_combining();
-  combined_.add(std::move(command), *request_, number);
+  if (!combined_.has_room_for(needed, number)) end_combining();
+  combined_.add(std::move(request), needed, *request_, number);
 }
 
 void ClientConnection::end_combining() {
   const std::size_t writes = combined_.size();
   if (writes == 0) return;
   ReplyDone done = [weak = weak_from_this(), first = combined_.first_reply(),
-                    writes](Result<kv::Reply> reply) {
+                    reads = combined_.reads(), writes](Result<kv::Reply> reply) {
     const auto self = weak.lock();
     for (std::size_t i = 0; self != nullptr && i < writes; ++i)
-      self->on_reply(first + i, Route::write, CombinedWrites::reply_to(i, reply, writes));
+      self->on_reply(first + i, reads[i] ? Route::logged_read : Route::write,
+                     CombinedWrites::reply_to(i, reply, writes));
   };
   writes_.push_back({.command = std::exchange(combined_, {}).encode(),
                      .done = std::move(done),

@@ -1,46 +1,65 @@
 #pragma once
 
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
-#include "kv/command.hpp"
 #include "kv/limits.hpp"
 #include "kv/reply.hpp"
+#include "server/redis/data_commands.hpp"
 #include "server/redis/request_parser.hpp"
 
 namespace proa::server {
 
-/// Consecutive writes of a pipeline that become one entry of the log. Raft and a follower's call to
-/// the leader cost more for an entry than the store does for a write. The entry is a transaction,
-/// so the format of the log is the same. Threads: the loop.
+/// Consecutive writes of a pipeline that become one entry of the log. A read after an unanswered
+/// write counts as a write here, as in OpenWrites. Raft and a follower's call to the leader cost
+/// more for an entry than the store does for a write. The entry is a transaction, so the format of
+/// the log is the same. Threads: the loop.
 class CombinedWrites {
  public:
   /// An entry removes at least as many expired keys as its writes can give a deadline.
   static constexpr std::size_t kWritesMax = kv::kDueKeysPerEntryMax;
   static constexpr std::size_t kRequestBytesMax = std::size_t{16} << 10;  ///< of all together
+  /// A follower can forward a reply with so many values of any size. The limit holds on the leader
+  /// too, since it may be a follower before the entry is appended.
+  static constexpr std::size_t kValuesMax = 2;
 
-  /// The replies of an entry share the limit for what a follower forwards, and its commands share
-  /// kv::kWorkMax. So only common writes with a short reply and without such work are combined.
-  static bool may_combine(const kv::Command& command, const resp::Request& request);
+  /// What writes take of the limits of an entry.
+  struct Size {
+    std::size_t request_bytes = 0;
+    std::size_t values = 0;  ///< that the replies may have
+
+    bool fits() const { return request_bytes <= kRequestBytesMax && values <= kValuesMax; }
+    Size operator+(Size more) const {
+      return {request_bytes + more.request_bytes, values + more.values};
+    }
+  };
+
+  /// Empty: the write needs an entry of its own. The commands of an entry share kv::kWorkMax, so
+  /// only common ones that take none of it are combined.
+  static std::optional<Size> size_of(const DataRequest& write, const resp::Request& request);
   /// The reply to the write at `position`, from the reply to an entry of `writes`. It may move from
   /// `entry`. An error of the entry is that of each write.
   static Result<kv::Reply> reply_to(std::size_t position, Result<kv::Reply>& entry,
                                     std::size_t writes);
 
   /// `reply`: its number in the ReplyQueue.
-  bool has_room_for(const resp::Request& request, std::uint64_t reply) const;
-  /// Takes the arguments of the request, since the command points into them.
-  void add(kv::Command command, resp::Request& request, std::uint64_t reply);
+  bool has_room_for(Size needed, std::uint64_t reply) const;
+  /// Takes the arguments of the request, since the write points into them.
+  void add(DataRequest&& write, Size needed, resp::Request& request, std::uint64_t reply);
 
-  std::size_t size() const { return commands_.size(); }
+  std::size_t size() const { return writes_.size(); }
   std::uint64_t first_reply() const { return first_reply_; }  ///< the others follow it
+  std::bitset<kWritesMax> reads() const { return reads_; }    ///< by position
   SharedBytes encode() const;
 
  private:
-  std::vector<kv::Command> commands_ = {};
+  std::vector<DataRequest> writes_ = {};
   std::vector<std::vector<SharedBytes>> arguments_ = {};
-  std::size_t request_bytes_ = 0;
+  std::bitset<kWritesMax> reads_ = {};
+  Size taken_ = {};
   std::uint64_t first_reply_ = 0;
 };
 

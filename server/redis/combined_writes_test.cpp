@@ -57,11 +57,23 @@ TEST_F(WritesOfAPipeline, ShareAnEntryIfTheirRepliesAreShort) {
   EXPECT_THAT(entries_of("SET k 1\r\nSETEX k 9 1\r\nSETNX k 1\r\nDECRBY k 2\r\nAPPEND k 1\r\n"
                          "MSET a 1 b 2\r\nPEXPIRE k 9\r\nPERSIST k\r\nDEL a b\r\n"),
               ElementsAre(9));
+  EXPECT_THAT(entries_of("DEL a\r\nEXISTS a b c\r\nSTRLEN k\r\nTTL k\r\nPTTL k\r\nDEL a\r\n"),
+              ElementsAre(6));
+}
+
+TEST_F(WritesOfAPipeline, ShareAnEntryWithAtMostTwoValuesInItsReply) {
+  for (const std::string other :
+       {"GET k", "MGET k", "SET k 1 GET", "GETSET k 1", "GETDEL k", "GETEX k PERSIST"}) {
+    EXPECT_THAT(entries_of(repeated("DEL a\r\n" + other + "\r\n", 5)), ElementsAre(5, 4, 1))
+        << other;
+  }
+  EXPECT_THAT(entries_of("DEL a\r\nMGET a b\r\nDEL a\r\nGET a\r\nMGET a b\r\n"),
+              ElementsAre(3, 1, 1));
 }
 
 TEST_F(WritesOfAPipeline, HaveAnEntryOfTheirOwnIfTheReplyOrTheWorkMayBeLarge) {
-  for (const std::string other : {"SET k 1 GET", "GETSET k 1", "GETDEL k", "GETEX k PERSIST",
-                                  "GET k", "SETRANGE k 1 1", "INCRBYFLOAT k 1", "FLUSHALL"}) {
+  for (const std::string other : {"MGET a b c", "KEYS *", "DUMP k", "LCS a b", "GETRANGE k 0 1",
+                                  "SETRANGE k 1 1", "INCRBYFLOAT k 1", "FLUSHALL"}) {
     EXPECT_THAT(entries_of("DEL a\r\nDEL b\r\n" + other + "\r\nDEL c\r\nDEL d\r\n"),
                 ElementsAre(2, 1, 2))
         << other;
@@ -93,6 +105,16 @@ TEST_F(WritesOfAPipeline, EachGetTheErrorOfTheirEntry) {
             repeated("-TIMEOUT stopped\r\n", 2));
 }
 
+TEST_F(WritesOfAPipeline, HaveAnUnknownOutcomeUnlikeTheReadsOfTheirEntry) {
+  ASSERT_THAT(entries_of("INCR n\r\nGET n\r\nINCR n\r\n"), ElementsAre(3));
+  const Error lost{.code = Errc::leadership_lost, .outcome = Outcome::unknown, .detail = "lost"};
+  std::exchange(replica->writes, {}).at(0).done(fail(lost));
+  runtime.settle();
+  const std::string unknown =
+      "-TIMEOUT outcome unknown: the write may or may not have happened: lost\r\n";
+  EXPECT_EQ(received(0), unknown + "-TRYAGAIN not executed: lost\r\n" + unknown);
+}
+
 TEST_F(WritesOfAPipeline, HaveAnUnknownOutcomeIfTheReplyOfTheLeaderDoesNotFit) {
   for (const kv::Reply& reply : {kv::Reply{kv::Ok{}}, kv::Reply{kv::Replies{{kv::Ok{}}}}}) {
     EXPECT_EQ(replies_after(reply),
@@ -109,6 +131,7 @@ std::vector<std::string> draw_requests(Random& random) {
       "SETEX a 100 6", "SETNX b 7", "INCR a", "DECRBY b 2", "APPEND a 0", "MSET a 8 b 9",
       "MSETNX a 1 c 2", "DEL a", "DEL b c", "DELEX a IFEQ 1", "EXPIRE a 100", "EXPIRE b -1",
       "PERSIST a", "GET a", "TTL a", "GETDEL b", "RENAME a c", "INCRBY a x", "PING",
+      "MGET b", "MGET a c", "EXISTS a b", "STRLEN a", "SET b 1 GET", "GETEX a EX 50",
       "CLIENT REPLY SKIP", "WATCH a", "MULTI\r\nINCR c\r\nEXEC"};
   // clang-format on
   std::vector<std::string> requests(random.between(1, 100));

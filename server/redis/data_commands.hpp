@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <span>
 #include <string_view>
+#include <type_traits>
 #include <variant>
 
 #include "kv/command.hpp"
 #include "kv/limits.hpp"
 #include "kv/query.hpp"
 #include "kv/reply.hpp"
+#include "proa/base/assert.hpp"
 
 namespace proa::server {
 
@@ -21,6 +23,22 @@ using DataRequest = std::variant<kv::Command, kv::Query, kv::Refusal>;
 inline std::size_t padding_of(const DataRequest& request) {
   const auto* const range = std::get_if<kv::SetRangeCommand>(std::get_if<kv::Command>(&request));
   return range == nullptr ? 0 : std::min<std::uint64_t>(range->offset, kv::kValueBytesMax);
+}
+
+/// The step points into the request.
+inline kv::Step step_of(const DataRequest& request) {
+  if (const auto* const query = std::get_if<kv::Query>(&request)) return kv::step_of(*query);
+  return std::visit(
+      [](const auto& command) -> kv::Step {
+        if constexpr (std::is_same_v<std::remove_cvref_t<decltype(command)>,
+                                     kv::TransactionCommand>) {
+          PROA_ASSERT(false);  // no DataCommand returns one
+          return kv::QueryStep{};
+        } else {
+          return command;
+        }
+      },
+      std::get<kv::Command>(request));
 }
 
 // For requests with the right number of arguments (CommandSpec::arity). The commands point into the

@@ -177,8 +177,8 @@ class NarrowLink:
 class Joining(MembershipTest):
     def start_n2_that_never_catches_up(self, cluster: Cluster) -> NarrowLink:
         self.until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
-        # A lag of 1024 entries counts as caught up. Each GETSET is one.
-        cluster.client("n1").pipeline([("GETSET", "n", 1)] * 1100)
+        # A lag of 1024 entries counts as caught up. Each INCRBYFLOAT is one.
+        cluster.client("n1").pipeline([("INCRBYFLOAT", "n", 1)] * 1100)
         behind = free_ports(1)[0]
         link = NarrowLink(cluster.member("n2").peers, behind, bytes_max=256 << 10)
         self.addCleanup(link.close)

@@ -192,9 +192,10 @@ def write_and_read(client: Client, key: str, value: str) -> None:
 
 
 def write_in_pipeline(client: Client, key: str) -> str:
-    """A newer server makes one entry of several of these writes. Returns the value."""
-    replies = client.pipeline([("SET", key, 1), ("DEL", key), ("INCR", key), ("APPEND", key, 0)] * 25)
-    expect(replies == ["OK", 1, 1, 2] * 25, f"a pipeline of writes has its replies: {replies}")
+    """A newer server makes one entry of several of these commands. Returns the value."""
+    replies = client.pipeline([("SET", key, 1), ("GETSET", key, 2), ("DEL", key), ("EXISTS", key),
+                               ("INCR", key), ("APPEND", key, 0), ("GET", key)] * 25)
+    expect(replies == ["OK", "1", 1, 0, 1, 2, "10"] * 25, f"a pipeline has its replies: {replies}")
     return "10"
 
 
