@@ -36,6 +36,7 @@ class Load:
 LOADS = (Load("16 `SET`s with `EX`", "SET KEY 1 EX 9000", 1),
          Load("16 `INCRBYFLOAT`s", "INCRBYFLOAT sum:KEY 0.1", 2),
          Load("16 times `SET` and `GET`", "SET KEY 1, GET KEY", 3),
+         Load("`GET` and `EXPIRE`", "GET KEY, EXPIRE KEY 9000", 3, 1),
          Load("transaction of `INCR` and `EXPIRE`", "INCR KEY, EXPIRE KEY 9000", 2, 1, True),
          Load("transaction of 100 `SET`s", "SET KEY 1", 1, 100, True),
          Load("transaction of 2 `GET`s", "GET KEY", 2, 2, True),

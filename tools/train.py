@@ -47,7 +47,7 @@ def send_batches(client: Client) -> None:
         client.pipeline([("MULTI",), *(("GET", key) for key in keys), ("EXEC",)])
         client.pipeline([command.split() for key in keys[:20] for command in
                          ("MULTI", f"INCR {key}", f"EXPIRE {key} 2", "EXEC", f"GET {key}")])
-        client.pipeline([command for key in keys * 4 for command in (("SET", key, 1), ("GET", key))])
+        client.pipeline([command for key in keys * 4 for command in (("GET", key), ("SET", key, 1))])
 
 
 def administer(cluster: Cluster, *words: str) -> None:

@@ -283,6 +283,7 @@ bool ClientConnection::add_to_batch(DataRequest request, ExpectedReply expected)
     return true;
   }
   const auto* const command = std::get_if<kv::Command>(&request);
+  if (command != nullptr && !reads_.empty()) move_reads_to_log();
   const bool joins_reads =
       command == nullptr && replies_.request_bytes() + expected.request_bytes <= kReadBatchBytesMax;
   if (in_flight(Route::read) > 0 && !joins_reads) return wait_for(Wait::reads);
@@ -350,9 +351,10 @@ ExpectedReply ClientConnection::expected_reply() const {
 
 ReplyDone ClientConnection::await_reply(Route route, ExpectedReply expected) {
   ++in_flight(route);
+  expected.route = route;
   const std::uint64_t number = replies_.add(std::move(expected));
-  return [weak = weak_from_this(), number, route](Result<kv::Reply> reply) {
-    if (const auto self = weak.lock()) self->on_reply(number, route, std::move(reply));
+  return [weak = weak_from_this(), number](Result<kv::Reply> reply) {
+    if (const auto self = weak.lock()) self->on_reply(number, std::move(reply));
   };
 }
 
@@ -374,19 +376,22 @@ void ClientConnection::reply_encoded(std::string text) {
   replies_.add(std::move(expected));
 }
 
-void ClientConnection::on_reply(std::uint64_t number, Route route, Result<kv::Reply> reply) {
+void ClientConnection::on_reply(std::uint64_t number, Result<kv::Reply> reply) {
   if (!stream_.is_open()) return;
+  ExpectedReply& expected = replies_.at(number);
+  const Route route = expected.route;
   PROA_ASSERT(in_flight(route) > 0);
   --in_flight(route);
-  if (route == Route::write || route == Route::logged_read) end_write(replies_.at(number), reply);
+  if (route == Route::write || route == Route::logged_read) end_write(expected, reply);
   kv::Reply answer =
       reply ? std::move(*reply)
             : kv::Reply{kv::Refusal{route == Route::write ? error_text_of_write(reply.error())
                                                           : error_text_of_read(reply.error())}};
   if (route == Route::logged_read) answer = reply_to_query(std::move(answer));
   if (std::holds_alternative<kv::Refusal>(answer)) ++session_.server->counters.error_replies;
-  ExpectedReply& expected = replies_.at(number);
-  if (!expected.shares_values) replies_.count(expected, kv::encoded_bytes(answer));
+  const std::size_t bytes = kv::encoded_bytes(answer);
+  if (bytes >= kLongReplyBytes) had_long_reply_ = true;
+  if (!expected.shares_values) replies_.count(expected, bytes);
   if (expected.transaction != nullptr) {
     reply_to_transaction(number, std::move(answer), true);
   } else {

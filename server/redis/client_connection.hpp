@@ -20,11 +20,12 @@ namespace proa::server {
 /// own writes, and none that it sent after the read. So a read that follows unanswered writes is
 /// ordered by the log, and a pipeline that mixes both goes to the replica as one batch. Other reads
 /// need no entry of the log; they wait until those in the log are answered, and a write waits until
-/// they are. Reads that arrive while the replica has a batch of reads form the next batch. The
-/// limits of RedisServerOptions, OpenWrites and LongWork stop it from handling more requests.
-/// After malformed bytes the connection is closed, once the requests before them are answered. So
-/// it is when the client has closed it, or only its sending half: what has arrived is carried out.
-/// Threads: the loop.
+/// they are. If a few reads arrive together with the write, the log orders these too. Reads that
+/// arrive while the replica has a batch of reads form the next batch. The limits of
+/// RedisServerOptions, OpenWrites and LongWork stop it from handling more requests. After malformed
+/// bytes the connection is closed, once the requests before them are answered. So it is when the
+/// client has closed it, or only its sending half: what has arrived is carried out. Threads: the
+/// loop.
 class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
  public:
   /// `closed` runs once, when the connection ends by itself.
@@ -57,13 +58,6 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool awaits_pause_end() const { return wait_ == Wait::pause; }
 
  private:
-  /// Who answers a request, and how the replica gets it.
-  enum class Route : std::uint8_t {
-    write,
-    logged_read,  ///< as an entry of the log
-    read,
-    server  ///< by this server, but later
-  };
   /// What the next request waits for.
   enum class Wait : std::uint8_t { nothing, room, reads, replies, pause, other_clients };
 
@@ -98,6 +92,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   /// Takes the arguments of request_.
   void combine(DataRequest&& request, CombinedWrites::Size needed, Route route,
                ExpectedReply expected);
+  void move_reads_to_log();
   void end_combining();
   void begin_write(const ExpectedReply& expected);
   void end_write(const ExpectedReply& expected, const Result<kv::Reply>& reply);
@@ -128,7 +123,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void reply_encoded(std::string text);
   ExpectedReply expected_reply() const;
   ReplyDone await_reply(Route route, ExpectedReply expected);
-  void on_reply(std::uint64_t number, Route route, Result<kv::Reply> reply);
+  void on_reply(std::uint64_t number, Result<kv::Reply> reply);
   void flush_later();
   void flush();
   bool is_done() const { return is_finishing_ && replies_.empty() && outbox_.empty(); }
@@ -170,6 +165,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::vector<Read> reads_ = {};               ///< the next batch
   std::array<std::size_t, 4> in_flight_ = {};  ///< number of unanswered requests by Route
   bool reads_await_room_ = false;              ///< the replica has given reads_ back
+  bool had_long_reply_ = false;                ///< see move_reads_to_log()
   bool runs_alone_ = false;                    ///< the last request is answered before the next
 
   ReplyQueue replies_ = {};

@@ -138,7 +138,8 @@ TEST_F(ClientConnectionTest, ReadsThatWaitMakeNoBatchAboveAMebibyte) {
   EXPECT_THAT(replica->read_batches, Each(Le(17U)));
 }
 
-TEST_F(ClientConnectionTest, AWriteWaitsForTheReadsBeforeIt) {
+// See also ReadsBeforeAWrite.
+TEST_F(ClientConnectionTest, TheFirstWriteOfAServerWaitsForTheReadsBeforeIt) {
   start();
   Client& client = connect();
   send(client, "GET k\r\nSET k 1\r\nGET k\r\n");

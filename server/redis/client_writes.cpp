@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "server/redis/client_connection.hpp"
@@ -7,6 +8,11 @@
 // answered, also if it shares its entry.
 
 namespace proa::server {
+
+namespace {
+/// More reads cost the servers more in the log than a write gains.
+constexpr std::size_t kReadsToLogMax = 8;
+}  // namespace
 
 void ClientConnection::add_write(const SharedBytes& entry, Route route, ExpectedReply expected) {
   end_combining();
@@ -26,27 +32,55 @@ std::optional<CombinedWrites::Size> ClientConnection::size_if_combined(
   const OpenWrites& open = *session_.server->open_writes;
   const bool combines = is_in_pipeline && !open.lacks_leader() &&
                         open.writes() >= session_.server->options.open_writes_to_combine;
-  return combines ? CombinedWrites::size_of(request, *request_) : std::nullopt;
+  return combines ? CombinedWrites::size_of(request, request_->bytes) : std::nullopt;
 }
 
 void ClientConnection::combine(DataRequest&& request, CombinedWrites::Size needed, Route route,
                                ExpectedReply expected) {
   begin_write(expected);
   ++in_flight(route);
+  expected.route = route;
   const std::uint64_t number = replies_.add(std::move(expected));
   if (!combined_.has_room_for(needed, number)) end_combining();
-  combined_.add(std::move(request), needed, *request_, number);
+  combined_.add(std::move(request), needed, std::move(request_->arguments), number);
+}
+
+/// Makes entries of the reads before a write, so that the write need not wait for their round trip.
+/// It leaves them while writes fail, since a leader with a full disk still answers other reads. It
+/// also leaves them if the client reads large values, which a follower would get from the leader.
+void ClientConnection::move_reads_to_log() {
+  const std::size_t count = reads_.size();
+  const bool replica_has_reads = in_flight(Route::read) != count;
+  if (count > kReadsToLogMax || replica_has_reads || had_long_reply_) return;
+  if (!session_.server->open_writes->was_last_executed()) return;
+  const std::uint64_t first = replies_.next_number() - count;
+  std::array<CombinedWrites::Size, kReadsToLogMax> sizes = {};
+  for (std::size_t i = 0; i < count; ++i) {
+    const ExpectedReply& expected = replies_.at(first + i);
+    const auto needed = CombinedWrites::size_of(reads_[i].query, expected.request_bytes);
+    if (expected.route != Route::read || !needed) return;
+    sizes[i] = *needed;
+  }
+  for (std::size_t i = 0; i < count; ++i) {
+    ExpectedReply& expected = replies_.at(first + i);
+    expected.route = Route::logged_read;
+    expected.shares_values = false;
+    begin_write(expected);
+    if (!combined_.has_room_for(sizes[i], first + i)) end_combining();
+    combined_.add(std::move(reads_[i].query), sizes[i], {}, first + i);
+  }
+  in_flight(Route::logged_read) += std::exchange(in_flight(Route::read), 0);
+  reads_.clear();
 }
 
 void ClientConnection::end_combining() {
   const std::size_t writes = combined_.size();
   if (writes == 0) return;
   ReplyDone done = [weak = weak_from_this(), first = combined_.first_reply(),
-                    reads = combined_.reads(), writes](Result<kv::Reply> reply) {
+                    writes](Result<kv::Reply> reply) {
     const auto self = weak.lock();
     for (std::size_t i = 0; self != nullptr && i < writes; ++i)
-      self->on_reply(first + i, reads[i] ? Route::logged_read : Route::write,
-                     CombinedWrites::reply_to(i, reply, writes));
+      self->on_reply(first + i, CombinedWrites::reply_to(i, reply, writes));
   };
   writes_.push_back({.command = std::exchange(combined_, {}).encode(),
                      .done = std::move(done),
@@ -62,6 +96,7 @@ void ClientConnection::begin_write(const ExpectedReply& expected) {
 void ClientConnection::end_write(const ExpectedReply& expected, const Result<kv::Reply>& reply) {
   OpenWrites& all = *session_.server->open_writes;
   if (reply || reply.error().code == Errc::not_leader) all.set_lacks_leader(!reply);
+  all.set_was_last_executed(reply.has_value());
   open_writes_ -= {1, expected.request_bytes};
   all.remove({1, expected.request_bytes});
   session_.server->check_memory_again_if_full();

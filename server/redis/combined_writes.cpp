@@ -42,21 +42,30 @@ struct ValuesOfReply {
   Count operator()(const auto&) const { return std::nullopt; }
 };
 
+std::optional<CombinedWrites::Size> if_it_fits(std::size_t request_bytes,
+                                               ValuesOfReply::Count values) {
+  if (!values) return std::nullopt;
+  const CombinedWrites::Size needed{.request_bytes = request_bytes, .values = *values};
+  return needed.fits() ? std::optional{needed} : std::nullopt;
+}
+
 }  // namespace
 
 std::optional<CombinedWrites::Size> CombinedWrites::size_of(const DataRequest& write,
-                                                            const resp::Request& request) {
-  const std::optional<std::size_t> values = std::visit(ValuesOfReply{}, write);
-  if (!values) return std::nullopt;
-  const Size needed{.request_bytes = request.bytes, .values = *values};
-  return needed.fits() ? std::optional{needed} : std::nullopt;
+                                                            std::size_t request_bytes) {
+  return if_it_fits(request_bytes, std::visit(ValuesOfReply{}, write));
+}
+
+std::optional<CombinedWrites::Size> CombinedWrites::size_of(const kv::Query& read,
+                                                            std::size_t request_bytes) {
+  return if_it_fits(request_bytes, ValuesOfReply{}(read));
 }
 
 bool CombinedWrites::has_room_for(Size needed, std::uint64_t reply) const {
   return size() < kWritesMax && (taken_ + needed).fits() && reply == first_reply_ + size();
 }
 
-void CombinedWrites::add(DataRequest&& write, Size needed, resp::Request& request,
+void CombinedWrites::add(DataRequest&& write, Size needed, std::vector<SharedBytes>&& arguments,
                          std::uint64_t reply) {
   if (writes_.empty()) {
     first_reply_ = reply;
@@ -64,15 +73,15 @@ void CombinedWrites::add(DataRequest&& write, Size needed, resp::Request& reques
     arguments_.reserve(kWritesMax);
   }
   PROA_ASSERT(has_room_for(needed, reply));
-  reads_[size()] = std::holds_alternative<kv::Query>(write);
   writes_.push_back(std::move(write));
-  arguments_.push_back(std::move(request.arguments));
+  arguments_.push_back(std::move(arguments));
   taken_ = taken_ + needed;
 }
 
 SharedBytes CombinedWrites::encode() const {
   PROA_ASSERT(size() > 0);
-  if (size() == 1 && !reads_[0]) return kv::encode_command(std::get<kv::Command>(writes_.front()));
+  const auto* const first = std::get_if<kv::Command>(&writes_.front());
+  if (size() == 1 && first != nullptr) return kv::encode_command(*first);
   kv::TransactionCommand all;
   all.steps.reserve(size());
   for (const DataRequest& write : writes_)

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -9,12 +8,11 @@
 #include "kv/limits.hpp"
 #include "kv/reply.hpp"
 #include "server/redis/data_commands.hpp"
-#include "server/redis/request_parser.hpp"
 
 namespace proa::server {
 
-/// Consecutive writes of a pipeline that become one entry of the log. A read after an unanswered
-/// write counts as a write here, as in OpenWrites. Raft and a follower's call to the leader cost
+/// Consecutive writes of a pipeline that become one entry of the log. A read that the log orders
+/// counts as a write here, as in OpenWrites. Raft and a follower's call to the leader cost
 /// more for an entry than the store does for a write. The entry is a transaction, so the format of
 /// the log is the same. Threads: the loop.
 class CombinedWrites {
@@ -39,7 +37,8 @@ class CombinedWrites {
 
   /// Empty: the write needs an entry of its own. The commands of an entry share kv::kWorkMax, so
   /// only common ones that take none of it are combined.
-  static std::optional<Size> size_of(const DataRequest& write, const resp::Request& request);
+  static std::optional<Size> size_of(const DataRequest& write, std::size_t request_bytes);
+  static std::optional<Size> size_of(const kv::Query& read, std::size_t request_bytes);
   /// The reply to the write at `position`, from the reply to an entry of `writes`. It may move from
   /// `entry`. An error of the entry is that of each write.
   static Result<kv::Reply> reply_to(std::size_t position, Result<kv::Reply>& entry,
@@ -47,18 +46,17 @@ class CombinedWrites {
 
   /// `reply`: its number in the ReplyQueue.
   bool has_room_for(Size needed, std::uint64_t reply) const;
-  /// Takes the arguments of the request, since the write points into them.
-  void add(DataRequest&& write, Size needed, resp::Request& request, std::uint64_t reply);
+  /// A command points into the arguments of its request.
+  void add(DataRequest&& write, Size needed, std::vector<SharedBytes>&& arguments,
+           std::uint64_t reply);
 
   std::size_t size() const { return writes_.size(); }
   std::uint64_t first_reply() const { return first_reply_; }  ///< the others follow it
-  std::bitset<kWritesMax> reads() const { return reads_; }    ///< by position
   SharedBytes encode() const;
 
  private:
   std::vector<DataRequest> writes_ = {};
   std::vector<std::vector<SharedBytes>> arguments_ = {};
-  std::bitset<kWritesMax> reads_ = {};
   Size taken_ = {};
   std::uint64_t first_reply_ = 0;
 };

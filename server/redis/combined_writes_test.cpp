@@ -9,6 +9,7 @@ namespace proa::server {
 namespace {
 
 using ::testing::ElementsAre;
+using ::testing::IsEmpty;
 
 struct WritesOfAPipeline : ManyClients {
   void SetUp() override { start(1, {.open_writes_to_combine = 0}); }
@@ -122,6 +123,57 @@ TEST_F(WritesOfAPipeline, HaveAnUnknownOutcomeIfTheReplyOfTheLeaderDoesNotFit) {
                        "leader's reply does not fit the 2 writes of its entry\r\n",
                        2));
   }
+}
+
+struct ReadsBeforeAWrite : FewOpenWrites {
+  void SetUp() override {
+    FewOpenWrites::SetUp();
+    entries_of("SET k 1\r\n");
+  }
+};
+
+TEST_F(ReadsBeforeAWrite, GoThroughTheLogIfTheyAreFew) {
+  EXPECT_THAT(entries_of("GET k\r\nTTL k\r\nINCR k\r\n"), ElementsAre(2, 1));
+  answer_all();
+  EXPECT_EQ(received(0), "$1\r\n1\r\n:-1\r\n:2\r\n");
+  EXPECT_THAT(entries_of(repeated("GET k\r\n", 8) + "INCR k\r\n"), ElementsAre(2, 2, 2, 2, 1));
+  EXPECT_THAT(replica->read_batches, IsEmpty());
+  EXPECT_THAT(entries_of(repeated("GET k\r\n", 9) + "INCR k\r\n"), IsEmpty());
+  EXPECT_THAT(replica->read_batches, ElementsAre(9));
+}
+
+TEST_F(ReadsBeforeAWrite, NeedNoEntryIfOneCannotBeCombined) {
+  for (const std::string other : {"MGET a b c", "KEYS *", "TYPE k", "PING"})
+    EXPECT_THAT(entries_of("GET k\r\n" + other + "\r\nINCR k\r\n"), IsEmpty()) << other;
+  EXPECT_THAT(entries_of("GET k\r\nPING\r\nGET k\r\nINCR k\r\n"), IsEmpty());
+}
+
+TEST_F(ReadsBeforeAWrite, DoNotPassEarlierReads) {
+  entries_of("GET k\r\n");
+  send(0, "GET k\r\nINCR k\r\n");
+  runtime.settle();
+  EXPECT_THAT(replica->writes, IsEmpty());
+  answer_all();
+  EXPECT_EQ(received(0), "$1\r\n1\r\n$1\r\n1\r\n:2\r\n");
+}
+
+TEST_F(ReadsBeforeAWrite, NeedNoEntryWhileWritesFail) {
+  std::exchange(replica->writes, {}).at(0).done(refused(Errc::busy, "the disk is full"));
+  EXPECT_THAT(entries_of("GET k\r\nINCR k\r\n"), IsEmpty());
+  EXPECT_THAT(entries_of("GET k\r\nINCR k\r\n"), ElementsAre(1, 1));
+}
+
+TEST_F(ReadsBeforeAWrite, NeedNoEntryIfTheClientReadsLargeValues) {
+  entries_of("SETRANGE large 32768 x\r\n");
+  EXPECT_THAT(entries_of("GET k\r\nINCR k\r\n"), ElementsAre(1, 1));
+  entries_of("GET large\r\n");
+  EXPECT_THAT(entries_of("GET k\r\nINCR k\r\n"), IsEmpty());
+}
+
+TEST_F(ReadsBeforeAWrite, MayBeATransactionOfGets) {
+  EXPECT_THAT(entries_of("MULTI\r\nGET k\r\nEXEC\r\nINCR k\r\n"), ElementsAre(1, 1));
+  answer_all();
+  EXPECT_EQ(received(0), "+OK\r\n+QUEUED\r\n*1\r\n$1\r\n1\r\n:2\r\n");
 }
 
 std::vector<std::string> draw_requests(Random& random) {

@@ -44,6 +44,8 @@ class OpenWrites : public std::enable_shared_from_this<OpenWrites> {
   /// Without a leader there is no limit. Each turn of writes would wait for one anew.
   void set_lacks_leader(bool lacks) { lacks_leader_ = lacks; }
   bool lacks_leader() const { return lacks_leader_; }
+  void set_was_last_executed(bool was) { was_last_executed_ = was; }
+  bool was_last_executed() const { return was_last_executed_; }  ///< of the answered writes
   std::size_t writes() const { return open_.writes; }
 
  private:
@@ -58,6 +60,7 @@ class OpenWrites : public std::enable_shared_from_this<OpenWrites> {
   Amount share_end_ = {};  ///< of the connection that is being resumed
   bool will_resume_ = false;
   bool lacks_leader_ = false;
+  bool was_last_executed_ = false;
 };
 
 }  // namespace proa::server

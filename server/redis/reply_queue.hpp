@@ -21,12 +21,21 @@ struct ReplyProgress {
   std::size_t values = 0;  ///< of the reply, or of its next step
 };
 
+/// Who answers a request, and how the replica gets it.
+enum class Route : std::uint8_t {
+  write,
+  logged_read,  ///< as an entry of the log
+  read,
+  server  ///< by this server
+};
+
 /// The place of a request's reply among those of its connection.
 struct ExpectedReply {
   /// std::monostate: not known yet. std::string: already encoded.
   std::variant<std::monostate, kv::Reply, std::string, TransactionReplies> reply = {};
   /// When the request was sent; HELLO may have changed it since.
   resp::Protocol protocol = resp::Protocol::resp2;
+  Route route = Route::server;
   std::size_t request_bytes = 0;
   std::size_t padding_bytes = 0;  ///< see padding_of()
   bool is_silent = false;         ///< it is not sent
@@ -52,6 +61,7 @@ class ReplyQueue {
 
   bool empty() const { return replies_.empty(); }
   std::size_t size() const { return replies_.size(); }
+  std::uint64_t next_number() const { return first_ + size(); }  ///< for add()
   bool is_next_known() const;
   /// The next reply is not known, and the outbox has at most its `held_bytes`. These wait for it,
   /// so that all leave in one write.

@@ -12,7 +12,7 @@ using redis::RequestResult;
 /// Twice RedisServerOptions::open_writes_to_combine.
 constexpr std::size_t kRequests = 128;
 
-bool is_increment(std::size_t position) { return position % 3 != 2; }
+bool is_increment(std::size_t position) { return position % 3 != 0; }
 
 std::optional<resp::ClientReply> next_reply(cli::RedisClient& client) {
   auto reply = client.receive();
