@@ -192,10 +192,12 @@ def write_and_read(client: Client, key: str, value: str) -> None:
 
 
 def write_in_pipeline(client: Client, key: str) -> str:
-    """A newer server makes one entry of several of these commands. Returns the value."""
-    replies = client.pipeline([("SET", key, 1), ("GETSET", key, 2), ("DEL", key), ("EXISTS", key),
-                               ("INCR", key), ("APPEND", key, 0), ("GET", key)] * 25)
-    expect(replies == ["OK", "1", 1, 0, 1, 2, "10"] * 25, f"a pipeline has its replies: {replies}")
+    """A newer server combines these commands, also the first two reads. Returns the value."""
+    mixed = [("SET", key, 1), ("GETSET", key, 2), ("DEL", key), ("EXISTS", key), ("INCR", key),
+             ("APPEND", key, 0), ("GET", key)]
+    replies = client.pipeline([("GET", key), ("EXISTS", key), *mixed * 25])
+    expected = [None, 0, *["OK", "1", 1, 0, 1, 2, "10"] * 25]
+    expect(replies == expected, f"a pipeline has its replies: {replies}")
     return "10"
 
 
