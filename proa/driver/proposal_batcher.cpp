@@ -29,13 +29,25 @@ void ProposalBatcher::cancel_pause() {
 }
 
 /// Beyond its round trip, the last round has waited for disks, processors or a narrow line. Rounds
-/// that follow each other sooner would only wait there.
+/// that follow each other sooner would only wait there. If that time is short, even callers that a
+/// pause could gather lose little by rounds that overlap.
 Instant ProposalBatcher::next_overlap() const {
-  if (!detail::is_distant(round_trip_) || uncommitted_.empty()) return Instant::never();
+  if (!may_overlap() || uncommitted_.empty()) return Instant::never();
   const Duration gap =
       std::max(detail::gap_between(kRoundsPerTrip, round_trip_), last_round_time_ - round_trip_);
   const bool has_room = open() < kOpenRoundsMax && uncommitted_bytes() < sizes_.round_bytes;
-  return has_room && gap <= round_trip_ / 2 ? uncommitted_.back().began + gap : Instant::never();
+  const bool gains = gap <= round_trip_ / 2 || !pauses();
+  return has_room && gains ? uncommitted_.back().began + gap : Instant::never();
+}
+
+/// A command gains about half a round trip if rounds overlap. If the disks take more than two round
+/// trips, callers that wait would lose more than that without the pause.
+bool ProposalBatcher::may_overlap() const {
+  return detail::is_distant(round_trip_) && last_round_time_ <= 3 * round_trip_;
+}
+
+bool ProposalBatcher::pauses() const {
+  return pausing_.pauses() && (gathering_.gathers() || !may_overlap());
 }
 
 bool ProposalBatcher::overlaps() const {
@@ -80,6 +92,8 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
     splitting_.on_committed(measured, {.of_round = round.bytes, .open = open_bytes}, now);
     uncommitted_.pop_front();
   }
+  if (committed > 0 && may_overlap() && pausing_.pauses())
+    gathering_.on_committed(committed, uncommitted_.empty() ? waiting : 0);
   const bool two_take_turns = committed == 1 && waiting == 1;
   if ((committed <= 1 && !two_take_turns) || !uncommitted_.empty()) return;
   begin_pause(now, std::min(committed + waiting, proposals_max()));
@@ -89,11 +103,12 @@ void ProposalBatcher::on_lost_leadership() {
   uncommitted_.clear();
   splitting_ = RoundSplitting{sizes_.split_commands};
   pausing_ = {};
+  gathering_ = {};
   cancel_pause();
 }
 
 void ProposalBatcher::begin_pause(Instant now, std::size_t expected) {
-  if (!pausing_.pauses()) return;
+  if (!pauses()) return;
   paused_ = false;
   expected_ = expected;
   pause_ends_ = now + std::min(round_time_ / 2, kPauseMax);

@@ -5,6 +5,7 @@
 
 #include "proa/base/ids.hpp"
 #include "proa/base/time.hpp"
+#include "proa/driver/round_gathering.hpp"
 #include "proa/driver/round_pausing.hpp"
 #include "proa/driver/round_sizes.hpp"
 #include "proa/driver/round_splitting.hpp"
@@ -15,8 +16,8 @@ namespace proa::driver {
 /// with RoundSplitting; proposals that come meanwhile form the next round. With several callers,
 /// the next round waits a short time for as many new proposals as the last had, because callers
 /// often send again at once (RoundPausing). Without that pause, callers on other threads would fall
-/// into two alternating half-size rounds. Between distant servers a round mostly waits for the
-/// network, so further rounds begin meanwhile. Threads: the loop.
+/// into two alternating half-size rounds. Between distant servers a round also waits for the
+/// network, so further rounds begin meanwhile (RoundGathering). Threads: the loop.
 class ProposalBatcher {
  public:
   static constexpr std::size_t kNoRound = SIZE_MAX;
@@ -64,6 +65,8 @@ class ProposalBatcher {
     LogIndex last = {};
     bool overlaps = false;
   };
+  bool may_overlap() const;
+  bool pauses() const;
   std::size_t uncommitted_bytes() const;
   void begin_pause(Instant now, std::size_t expected);
   void end_pause(std::size_t commands);
@@ -72,6 +75,7 @@ class ProposalBatcher {
   RoundSizes sizes_;
   RoundSplitting splitting_{sizes_.split_commands};
   RoundPausing pausing_;
+  RoundGathering gathering_;
   Duration round_time_ = {};  ///< moving average
   Duration last_round_time_ = Duration::max();
   Duration round_trip_ = {};

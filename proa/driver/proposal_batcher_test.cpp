@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <utility>
+
 namespace proa::driver {
 namespace {
 
@@ -14,6 +16,15 @@ struct RoundsOfALeader : ::testing::Test {
     batcher.on_round(now, commands, last);
     now = now + duration;
     batcher.on_committed(now, last);
+  }
+  /// Runs rounds of four commands. So many commands wait at each commit.
+  void period(Duration duration, std::size_t waiting) {
+    for (unsigned i = 0; i < RoundGathering::kPeriodRounds; ++i) {
+      batcher.pause();
+      batcher.on_round(now, 4, last = last + 4);
+      now = now + duration;
+      batcher.on_committed(now, last, waiting);
+    }
   }
   ProposalBatcher batcher{RoundSizes{}};
   Instant now{1s};
@@ -140,9 +151,67 @@ TEST_F(RoundsOfALeader, OverlapNoFasterThanTheDisksWrite) {
   }
 }
 
+TEST_F(RoundsOfALeader, OverlapOnSlowDisksInsteadOfPausingIfCommandsMissThem) {
+  batcher.set_round_trip(2ms);
+  period(5ms, 4);
+  EXPECT_EQ(batcher.proposals_min(now), 1U) << "no pause";
+  batcher.on_round(now, 1, last = last + 1);
+  EXPECT_EQ(batcher.next_overlap(), now + 3ms);
+
+  batcher.on_lost_leadership();
+  batcher.on_round(now, 1, last + 1);
+  EXPECT_EQ(batcher.next_overlap(), Instant::never());
+}
+
+TEST_F(RoundsOfALeader, GoOnPausingOnSlowDisksIfFewCommandsMissThem) {
+  batcher.set_round_trip(2ms);
+  period(5ms, 1);
+  EXPECT_EQ(batcher.proposals_min(now), 5U);
+  batcher.on_round(now, 1, last + 1);
+  EXPECT_EQ(batcher.next_overlap(), Instant::never());
+}
+
+TEST_F(RoundsOfALeader, PauseAgainIfTheDisksTakeMoreThanTwoRoundTrips) {
+  batcher.set_round_trip(2ms);
+  period(6ms, 4);
+  EXPECT_EQ(batcher.proposals_min(now), 1U);
+  round(4, 6001us);
+  EXPECT_EQ(batcher.proposals_min(now), 4U);
+  batcher.on_round(now, 1, last + 1);
+  EXPECT_EQ(batcher.next_overlap(), Instant::never());
+}
+
+TEST_F(RoundsOfALeader, OverlapOnSlowDisksAlsoDuringATrialWithoutThePause) {
+  batcher.set_round_trip(2ms);
+  for (unsigned i = 0; i < RoundPausing::kPeriodRoundsMax / RoundGathering::kPeriodRounds; ++i)
+    period(5ms, 1);
+  EXPECT_EQ(batcher.proposals_min(now), 1U);
+  batcher.on_round(now, 1, last + 1);
+  EXPECT_EQ(batcher.next_overlap(), now + 3ms);
+}
+
+// Otherwise a disk that is quick at times would keep the callers apart also while it is slow.
+TEST_F(RoundsOfALeader, CountNoCommandAsMissedWhileTheyOverlap) {
+  batcher.set_round_trip(2ms);
+  batcher.on_round(now, 1, last = last + 1);
+  for (unsigned i = 0; i < RoundGathering::kPeriodRounds; ++i) {
+    batcher.on_round(now, 1, last + 1);
+    now = now + 2ms;
+    batcher.on_committed(now, std::exchange(last, last + 1), 1);
+  }
+  EXPECT_EQ(batcher.next_overlap(), Instant::never());
+}
+
 TEST_F(RoundsOfALeader, DoNotOverlapBetweenNearServers) {
   batcher.set_round_trip(999us);
   round(1, 1ms);
+  batcher.on_round(now, 1, last + 1);
+  EXPECT_EQ(batcher.next_overlap(), Instant::never());
+}
+
+TEST_F(RoundsOfALeader, CountNoCommandAsMissedBetweenNearServers) {
+  period(5ms, 4);
+  batcher.set_round_trip(2ms);
   batcher.on_round(now, 1, last + 1);
   EXPECT_EQ(batcher.next_overlap(), Instant::never());
 }

@@ -1,4 +1,7 @@
 #include <algorithm>
+#include <numeric>
+#include <span>
+#include <vector>
 
 #include "proa/node/detail/cluster_fixture_test.hpp"
 
@@ -78,6 +81,73 @@ TEST_P(DistantServers, SendNoHeartbeatForAReadThatAFollowerConfirms) {
   const Term term = status(leader).term;
   EXPECT_LT(longest([&] { return raft(leader).read_index_for(id, term); }), kRoundTrip / 10);
   EXPECT_GE(longest([&] { return raft(leader).read_index_for(id, next(term)); }), kRoundTrip);
+}
+
+/// Three servers whose syncs take nearly as long as their round trip.
+struct DistantServersWithSlowDisks : SimulatedServers {
+  static constexpr Duration kTrip = 2ms;
+  static constexpr Duration kSync = 1500us;
+  static constexpr Duration kRound = kTrip + kSync;
+
+  void SetUp() override {
+    found({.adjust = [](testing::SimClusterOptions& options) {
+      options.segment_bytes = std::uint64_t{1} << 20;
+      options.runtime.inline_percent.fill(0);
+      options.runtime.task_max.fill(10us);
+      options.network.delay_min = options.network.delay_max = kTrip / 2;
+      options.disk.sync_min = kSync - 50us;
+      options.disk.sync_max = kSync + 50us;
+    }});
+    leader = wait_for_leader();
+    run_for(1s);
+  }
+  /// A caller that waits sends again up to 0.3 ms after its answer.
+  void propose(bool waits) {
+    ++open;
+    auto done = [this, waits, began = cluster->scheduler().now()](const Result<Applied>& applied) {
+      EXPECT_TRUE(applied);
+      times.push_back(cluster->scheduler().now() - began);
+      cluster->scheduler().after(times.size() % 7 * 50us, 0, [this, waits] {
+        --open;
+        if (waits && times.size() < kCommands) propose(true);
+      });
+    };
+    raft(leader).apply(bytes_of(std::int64_t{1})).then(std::move(done));
+  }
+  void send_independently(std::size_t commands) {
+    for (std::size_t number = 0; number < commands; ++number) {
+      propose(false);
+      run_for(700us);
+    }
+  }
+  /// Of the second half of the commands.
+  Duration mean_time() {
+    EXPECT_TRUE(run_until([this] { return open == 0; }));
+    const std::span later = std::span{times}.last(times.size() / 2);
+    return std::reduce(later.begin(), later.end()) / std::ssize(later);
+  }
+
+  static constexpr std::size_t kCommands = 2000;
+  std::size_t leader = 0;
+  std::size_t open = 0;
+  std::vector<Duration> times;
+};
+INSTANTIATE_TEST_SUITE_P(Seeds, DistantServersWithSlowDisks, ::testing::Values(1, 2));
+
+// With one round at a time, a command would wait for half a round.
+TEST_P(DistantServersWithSlowDisks, OverlapTheRoundsOfIndependentCallers) {
+  send_independently(kCommands);
+  EXPECT_LT(mean_time(), kRound * 14 / 10);
+}
+
+// In three rounds that overlap, each caller would take the time of three syncs.
+TEST_P(DistantServersWithSlowDisks, GatherCallersThatWaitInOneRoundAgain) {
+  send_independently(kCommands / 8);
+  for (int caller = 0; caller < 6; ++caller) {
+    propose(true);
+    run_for(kRound / 6);
+  }
+  EXPECT_LT(mean_time(), kRound * 12 / 10);
 }
 
 }  // namespace
