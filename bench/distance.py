@@ -10,14 +10,13 @@ import select
 import socket
 import statistics
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from distant_line import distant_ports
 from redis_benchmark import CLIENTS
-from servers import WAIT, Client, Cluster
+from servers import WAIT, Client, Cluster, Process
 from tables import table
 
-ROUND_TRIPS_MS = (2, 10, 60)
 RATE = 500  # requests a second of independent clients
 CONNECTIONS = 200  # more than their open requests
 FLOOR = "`PING` over such a line"
@@ -33,12 +32,22 @@ class Load:
 
 
 @dataclasses.dataclass(frozen=True)
+class Setup:
+    round_trip_ms: int
+    has_slow_disks: bool = False
+
+    def __str__(self) -> str:
+        return f"{self.round_trip_ms} ms{', slow disks' if self.has_slow_disks else ''}"
+
+
+@dataclasses.dataclass(frozen=True)
 class Ports:
     leader: int
     follower: int
     distant_leader: int
 
 
+SETUPS = (Setup(2), Setup(2, has_slow_disks=True), Setup(10), Setup(60))
 LOADS = (Load(FLOOR, ("PING",), "distant_leader"),
          Load("`SET`", SET, "leader"), Load("`GET`", GET, "leader"),
          Load("`SET` at a follower", SET, "follower"), Load("`GET` at a follower", GET, "follower"),
@@ -47,13 +56,15 @@ LOADS = (Load(FLOOR, ("PING",), "distant_leader"),
 
 
 @contextlib.contextmanager
-def distant_servers(program: pathlib.Path, folder: pathlib.Path, round_trip: float) -> Iterator[Ports]:
+def distant_servers(program: pathlib.Path, folder: pathlib.Path, round_trip: float,
+                    environment: Mapping[str, str]) -> Iterator[Ports]:
     with contextlib.closing(Cluster(program, folder, 3)) as cluster:
         members = cluster.members
         with distant_ports([port for one in members for port in (one.peers, one.clients)], round_trip) as far:
             cluster.members = [one._replace(peers=port) for one, port in zip(members, far[::2], strict=True)]
             for one in members:
-                cluster.start(one.name, "--peer-listen", f"127.0.0.1:{one.peers}")
+                command = cluster.command(one.name, "--peer-listen", f"127.0.0.1:{one.peers}")
+                cluster.running[one.name] = Process(command, environment=environment)
             for process in cluster.running.values():
                 process.wait_line("ready")
             leader = [one.name for one in members].index(cluster.wait_leader())
@@ -97,14 +108,16 @@ def cell(turns: Sequence[Sequence[float]]) -> str:
     return f"{p50:.1f} / {p99:.1f}"
 
 
-def measure(programs: dict[str, pathlib.Path], folder: pathlib.Path, round_trips_ms: Sequence[int],
-            turns: int, seconds: float) -> str:
-    """`programs`: by the text that follows the round trip in the head of their columns."""
+def measure(programs: dict[str, pathlib.Path], slow_sync: pathlib.Path, folder: pathlib.Path,
+            setups: Sequence[Setup], turns: int, seconds: float) -> str:
+    """`programs`: by the text that follows the setup in the head of their columns."""
     columns: dict[str, dict[Load, list[list[float]]]] = {}
-    for milliseconds in round_trips_ms:
+    for setup in setups:
+        # The loader would only warn of a missing library.
+        environment = {"LD_PRELOAD": str(slow_sync.resolve(strict=True))} if setup.has_slow_disks else {}
         with contextlib.ExitStack() as running:
-            clusters = {f"{milliseconds} ms{name}": running.enter_context(
-                distant_servers(program, folder / f"{milliseconds}-{number}", milliseconds / 1000))
+            clusters = {f"{setup}{name}": running.enter_context(distant_servers(
+                program, folder / str(len(columns) + number), setup.round_trip_ms / 1000, environment))
                 for number, (name, program) in enumerate(programs.items())}
             columns |= {name: {load: [] for load in LOADS} for name in clusters}
             for number in range(turns):

@@ -152,13 +152,14 @@ def measure_setups(arguments: argparse.Namespace) -> tuple[list[str], list[table
 
 
 def measure_distance(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
-    round_trips, turns, seconds = ((10,), 1, 0.1) if arguments.quick else (distance.ROUND_TRIPS_MS, 7, 1.5)
+    setups, turns, seconds = (distance.SETUPS[1:2], 1, 0.1) if arguments.quick else (distance.SETUPS, 7, 1.5)
     programs = {"": arguments.binaries / "proa"}
     if arguments.against:
         programs[", other build"] = arguments.against / "proa"
+    slow_sync = arguments.binaries / "slow_sync.so"
     with folder_for(arguments, "distance") as folder:
         return [f"Medians of {turns} turns:",
-                distance.measure(programs, folder, round_trips, turns, seconds)], []
+                distance.measure(programs, slow_sync, folder, setups, turns, seconds)], []
 
 
 def measure_batches(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
