@@ -91,7 +91,8 @@ struct DistantServersWithSlowDisks : SimulatedServers {
 
   void SetUp() override {
     found({.adjust = [](testing::SimClusterOptions& options) {
-      options.segment_bytes = std::uint64_t{1} << 20;
+      // The slow round at the end of a segment would also gather the callers.
+      options.segment_bytes = std::uint64_t{16} << 20;
       options.runtime.inline_percent.fill(0);
       options.runtime.task_max.fill(10us);
       options.network.delay_min = options.network.delay_max = kTrip / 2;
