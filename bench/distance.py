@@ -47,7 +47,7 @@ class Ports:
     distant_leader: int
 
 
-SETUPS = (Setup(2), Setup(2, has_slow_disks=True), Setup(10), Setup(60))
+SETUPS: tuple[Setup, ...] = (Setup(2), Setup(2, has_slow_disks=True), Setup(10), Setup(60))
 LOADS = (Load(FLOOR, ("PING",), "distant_leader"),
          Load("`SET`", SET, "leader"), Load("`GET`", GET, "leader"),
          Load("`SET` at a follower", SET, "follower"), Load("`GET` at a follower", GET, "follower"),
@@ -113,7 +113,7 @@ def measure(programs: dict[str, pathlib.Path], slow_sync: pathlib.Path, folder: 
     """`programs`: by the text that follows the setup in the head of their columns."""
     columns: dict[str, dict[Load, list[list[float]]]] = {}
     for setup in setups:
-        # The loader would only warn of a missing library.
+        # Strict, because the loader would only warn of a missing library.
         environment = {"LD_PRELOAD": str(slow_sync.resolve(strict=True))} if setup.has_slow_disks else {}
         with contextlib.ExitStack() as running:
             clusters = {f"{setup}{name}": running.enter_context(distant_servers(

@@ -152,13 +152,17 @@ def measure_setups(arguments: argparse.Namespace) -> tuple[list[str], list[table
 
 
 def measure_distance(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
-    setups, turns, seconds = (distance.SETUPS[1:2], 1, 0.1) if arguments.quick else (distance.SETUPS, 7, 1.5)
+    setups, turns, seconds = (distance.SETUPS[:2], 1, 0.1) if arguments.quick else (distance.SETUPS, 7, 1.5)
     programs = {"": arguments.binaries / "proa"}
     if arguments.against:
         programs[", other build"] = arguments.against / "proa"
     slow_sync = arguments.binaries / "slow_sync.so"
+    skipped = []
+    if not slow_sync.exists():
+        skipped = [f"Slow disks are skipped: {slow_sync.name} is missing; build the target slow_sync."]
+        setups = tuple(setup for setup in setups if not setup.has_slow_disks)
     with folder_for(arguments, "distance") as folder:
-        return [f"Medians of {turns} turns:",
+        return [*skipped, f"Medians of {turns} turns:",
                 distance.measure(programs, slow_sync, folder, setups, turns, seconds)], []
 
 
