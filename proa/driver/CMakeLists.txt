@@ -10,8 +10,8 @@ proa_library(driver
           snapshot_installer.hpp snapshot_pause.hpp snapshot_receiver.hpp snapshot_sender.hpp snapshot_taker.hpp
           state_copier.hpp state_metrics.hpp trials.hpp turn.hpp user_restore.hpp
   SOURCES applier.cpp call_forwarder.cpp command_forwarder.cpp command_queue.cpp driver.cpp driver_calls.cpp
-          driver_followers.cpp driver_stop.cpp errors.cpp fsm_call.cpp fsm_restore.cpp fsm_snapshot.cpp hard_state.cpp
-          header_check.cpp inbox.cpp leader_link.cpp log_cache.cpp log_writer.cpp open_requests.cpp peer_link.cpp
+          driver_followers.cpp driver_requests.cpp driver_stop.cpp errors.cpp fsm_call.cpp fsm_restore.cpp fsm_snapshot.cpp
+          hard_state.cpp header_check.cpp inbox.cpp leader_link.cpp log_cache.cpp log_writer.cpp open_requests.cpp peer_link.cpp
           peer_links.cpp pending_callers.cpp pending_entries.cpp proposal_batcher.cpp proposer.cpp
           queries.cpp round_gathering.cpp round_pausing.cpp round_splitting.cpp round_times.cpp slow_writes.cpp
           snapshot_installer.cpp snapshot_pause.cpp snapshot_receiver.cpp snapshot_sender.cpp snapshot_taker.cpp

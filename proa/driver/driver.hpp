@@ -154,6 +154,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void fail_at_turn_end(Proposal proposal, Error why);
   Promise<LogIndex> index_for(const ServerId& follower, LogIndex committed, OnIndex done);
 
+  // driver_requests.cpp
   Result<void> check_sender(const Sender& sender, const MessageHeader& header);
   void note_leader(Term term, const MessageHeader& header);
   void on_request(Request&& request, Respond respond) override;

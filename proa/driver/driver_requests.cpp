@@ -1,0 +1,60 @@
+// Requests of other servers, from the transport to the core.
+#include <utility>
+
+#include "proa/driver/driver.hpp"
+#include "proa/driver/errors.hpp"
+
+namespace proa::driver {
+
+/// Reports each refused sender once: it repeats its requests many times a second.
+Result<void> Driver::check_sender(const Sender& sender, const MessageHeader& header) {
+  Result<void> checked =
+      check_request(header, sender, {.server = parts_.config.local_id, .cluster = core_.cluster()},
+                    view_.latest_configuration.configuration);
+  if (!checked && refused_senders_.is_new(sender)) {
+    listener_->on_incident({.kind = core::Incident::Kind::wrong_address,
+                            .peer = sender.id,
+                            .detail = checked.error().detail});
+  }
+  return checked;
+}
+
+void Driver::note_leader(Term term, const MessageHeader& header) {
+  if (view_.term <= term) cluster_of_leader_ = header.cluster.value_or(ClusterId{});
+}
+
+void Driver::on_request(Request&& request, Respond respond) {
+  const bool would_lead = leave_after_ && std::holds_alternative<TimeoutNowRequest>(request);
+  if (!running() || would_lead) return respond(fail(shutdown_error(Outcome::not_executed)));
+  if (Result<void> checked = check_sender(sender_of(request), header_of(request)); !checked) {
+    // The servers of a new cluster must learn that this one belongs to another.
+    const bool asks_for_vote = std::holds_alternative<RequestPreVoteRequest>(request);
+    if (!asks_for_vote) return respond(fail(std::move(checked).error()));
+    return respond(Reply{RequestPreVoteReply{
+        .header = {.cluster = core_.cluster(), .server = parts_.config.local_id}}});
+  }
+  if (const auto* append = std::get_if<AppendEntriesRequest>(&request)) {
+    note_leader(append->term, append->header);
+    if (append->heartbeat)
+      writer_.reads().on_heartbeat(parts_.runtime->now(), parts_.config.heartbeat_timeout);
+  }
+  requests_.receive(std::move(request), std::move(respond));
+}
+
+void Driver::on_snapshot(InstallSnapshotRequest&& request, std::shared_ptr<BytePipe> state,
+                         Respond respond) {
+  if (!running()) {
+    state->stop(shutdown_error(Outcome::not_executed));
+    return respond(fail(shutdown_error(Outcome::not_executed)));
+  }
+  if (Result<void> checked = check_sender(request.leader, request.header); !checked) {
+    state->stop(checked.error());
+    return respond(fail(std::move(checked).error()));
+  }
+  note_leader(request.term, request.header);
+  requests_.receive(request, std::move(state),
+                    snapshot_pause_.delaying(request, std::move(respond)));
+  if (installer_.busy()) installer_.on_next_request(request, core_.view());
+}
+
+}  // namespace proa::driver
