@@ -36,14 +36,14 @@ void Consensus::append_own(OwnEntries entries) {
 
 /// Commits the entries that a majority has on disk, if the last of them is of the leader's own
 /// term: entries of older terms are committed only together with such a one (paper §5.4.2, Figure
-/// 8). This server's own disk counts like any other, unless it serves reads: a read waits until all
-/// committed entries are applied, and this server applies only what its disk has. A leader
-/// that hands over commits all it can, or its callers would not learn what became of their entries.
+/// 8). This server's own disk counts like any other, unless it serves reads and applies only what
+/// its disk has: a read waits until all committed entries are applied. A leader that hands over
+/// commits all it can, or its callers would not learn what became of their entries.
 void Consensus::advance_commit(Instant now) {
   Leader* leader = leading();
   if (leader == nullptr) return;
   LogIndex persisted = quorum(*leader).reached(durable_index(), &Progress::match_index);
-  if (now < leader->reads_until && !leader->transfer)
+  if (now < leader->reads_until && !leader->transfer && !applies_before_sync())
     persisted = std::min(persisted, durable_index());
   if (persisted < leader->first_index) return;
   if (persisted <= commit_index_) return;

@@ -86,5 +86,52 @@ TEST(Commit, IndexIsStoredAsAHintWithEachWrite) {
   EXPECT_EQ(server.take_effects().write->commit_hint, LogIndex{2});
 }
 
+/// A leader that applies before its sync. Its followers commit entry 3, which `input` appends.
+Consensus leader_with_slow_disk(const Input& input) {
+  Consensus server = test::server({.apply_before_sync = true});
+  const std::vector<Sent> sent = elect(server);
+  server.step(late(), acknowledged(b, sent[0]));
+  server.step(late(), acknowledged(c, sent[1]));
+  server.step(late(), ReadRequested{.id = {7}});
+  server.step(late(), input);
+  for (const SendEntries& entries : server.take_effects().entries_now)
+    server.step(late(), acknowledged(entries.to, carry_out(server, entries, late())));
+  EXPECT_EQ(server.view().durable_index, LogIndex{2});
+  return server;
+}
+
+TEST(ApplyBeforeSync, NeedsOnlyTheDisksOfAMajorityAlsoAfterARead) {
+  Consensus server = leader_with_slow_disk(Proposed{.first = {8}});
+  EXPECT_EQ(server.take_effects().apply, (IndexRange{{3}, {3}}));
+}
+
+TEST(ApplyBeforeSync, IsNotForAChangeOfTheMembers) {
+  Consensus server = leader_with_slow_disk(ChangeRequested{
+      .id = {8}, .kind = ChangeKind::add_nonvoter, .server = {.id = d, .address = {"d"}}});
+  EXPECT_FALSE(server.take_effects().apply);
+}
+
+TEST(ApplyBeforeSync, IsOnlyForALeaderWhoseFollowersAreAMajority) {
+  for (const Configuration& members : {voters({a, b}), voters({a, b, c})}) {
+    Consensus server = test::server({.configuration = members, .apply_before_sync = true});
+    EXPECT_FALSE(server.applies_before_sync());
+    elect(server);
+    EXPECT_EQ(server.applies_before_sync(), members.servers.size() == 3);
+  }
+}
+
+TEST(ApplyBeforeSync, KeepsAFormerLeaderFromAnInstallUntilItsLogHasTheEntries) {
+  Consensus server = leader_with_slow_disk(Proposed{.first = {8}});
+  server.take_effects();
+  const Input install = received(InstallSnapshotRequest{
+      .term = {3},
+      .leader = sender(b),
+      .snapshot = {.last = {{3}, {9}}, .configuration = server.view().latest_configuration}});
+  server.step(late(), install);
+  EXPECT_FALSE(take_and_persist(server, late()).install);
+  server.step(late(), install);
+  EXPECT_TRUE(server.take_effects().install);
+}
+
 }  // namespace
 }  // namespace proa::core::test

@@ -20,6 +20,7 @@ Options options_of(const Config& config, const ServerAddress& address, std::uint
       .vote_before_configuration = config.vote_before_configuration,
       .shutdown_on_remove = config.shutdown_on_remove,
       .lead_at_once_if_alone = config.lead_at_once_if_alone,
+      .apply_before_sync = config.apply_before_sync,
       .seed = seed,
       .new_cluster = {Random{~seed}.next() | 1},  // not 0
   };
@@ -66,13 +67,22 @@ Effects Consensus::take_effects() {
   return std::exchange(effects_, {});
 }
 
-/// Returns the entries to apply: committed, durable here and not sent to the state machine before.
+/// A change of the members waits for the disk: a leader that it removes stops afterwards, and must
+/// know of that at its next start.
+bool Consensus::applies_before_sync() const {
+  if (!options_.apply_before_sync || !leads()) return false;
+  return configurations_.latest().index <= durable_index() &&
+         quorum(*leading()).meets(false, [](const Progress&) { return true; });
+}
+
+/// Returns the committed entries that the state machine may get and has not got before.
 /// None while a snapshot replaces the state machine's state: older entries would be applied to it.
 /// None before the cluster's identity is durable: a snapshot could remove the entry with it.
 std::optional<IndexRange> Consensus::take_committed() {
   if (!pending_writes_.has_persisted(cluster_saved_by_)) return std::nullopt;
   if (installing_) return std::nullopt;
-  IndexRange range{.first = next(sent_to_fsm_), .last = std::min(commit_index_, durable_index())};
+  IndexRange range{.first = next(sent_to_fsm_), .last = commit_index_};
+  if (!applies_before_sync()) range.last = std::min(range.last, durable_index());
   if (range.empty()) return std::nullopt;
   sent_to_fsm_ = range.last;
   return range;

@@ -57,6 +57,9 @@ class Consensus {
   bool disk_hangs(Instant now) const {
     return running_write_.exceeds(multiplied(options_.election_timeout, kStandDownTimeouts), now);
   }
+  /// This server leads, and the other voters can commit entries that it then applies before its own
+  /// disk has them (Config::apply_before_sync).
+  bool applies_before_sync() const;
   /// The term of an entry in the log, or of the entry before the first one; absent if unknown.
   std::optional<Term> term_at(LogIndex index) const { return log_.term_at(index); }
   /// How long the network takes to a majority and back. 0 unless this server leads and its

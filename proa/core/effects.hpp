@@ -137,7 +137,7 @@ struct Effects {
   std::optional<Write> write = {};
   std::optional<RequestId> install = {};  ///< store this request's snapshot, restore it
   std::optional<RestoreOrder> restore = {};
-  std::optional<IndexRange> apply = {};  ///< newly committed entries, durable here; each index once
+  std::optional<IndexRange> apply = {};  ///< newly committed entries; each index once
   std::optional<LogIndex> compact = {};  ///< remove the log up to and including this index
   /// Leadership ended. The outcome of this server's uncommitted proposals is unknown.
   bool lost_leadership = false;

@@ -20,7 +20,7 @@ void Consensus::check_order() const {
   PROA_ASSERT(log_.first_index() <= next(snapshot_.index));
   PROA_ASSERT(snapshot_.index <= sent_to_fsm_);
   PROA_ASSERT(sent_to_fsm_ <= commit_index_);
-  PROA_ASSERT(sent_to_fsm_ <= durable_index());
+  PROA_ASSERT(options_.apply_before_sync || sent_to_fsm_ <= durable_index());
   PROA_ASSERT(commit_index_ <= last_index());
   PROA_ASSERT(durable_index() <= last_index());
   PROA_ASSERT(last_position().term <= term());

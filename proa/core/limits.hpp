@@ -37,7 +37,7 @@ constexpr Duration kQuickReadRound = std::chrono::milliseconds{2};
 /// A distant voter gets so many heartbeats for reads in a round trip. A transport must take 16.
 constexpr std::size_t kReadRoundsPerTrip = 8;
 
-/// For so long after a read, a leader commits only what its own disk has; see advance_commit.
+/// For so long after a read, a leader may commit only what its own disk has; see advance_commit.
 constexpr Duration kReadsExpected = std::chrono::seconds{5};
 
 /// The shortest time between two checks whether a leader still hears from a majority, as

@@ -11,7 +11,7 @@ namespace proa::core {
 void Consensus::on(Instant, const SnapshotTaken& taken) {
   const LogPosition last = taken.snapshot.last;
   if (last.index <= snapshot_.index) return;  // a newer snapshot was installed in the meantime
-  PROA_ASSERT(last.index <= sent_to_fsm_);
+  PROA_ASSERT(last.index <= std::min(sent_to_fsm_, durable_index()));
   PROA_ASSERT(log_.term_at(last.index) == last.term);
   const LogIndex earlier = std::exchange(snapshot_, last).index;
   compact(taken.too_old, earlier);
@@ -64,6 +64,8 @@ void Consensus::on(Instant now, const Received<InstallSnapshotRequest>& received
     return reply(received, {.term = term(), .success = !differs});
   }
   if (installing_) return reply(received, {.term = term()});  // one at a time; the leader retries
+  // A former leader's own snapshot may still wait for its log, and must be stored first.
+  if (durable_index() < sent_to_fsm_) return reply(received, {.term = term()});
 
   installing_ =
       Installing{.request = received.id, .term = term(), .snapshot = stored_snapshot(request)};

@@ -5,8 +5,8 @@
 
 namespace proa::core {
 
-/// A leader answers only what it has applied itself, so its callers wait for its disk and its state
-/// machine. Runs with every heartbeat.
+/// A leader answers only what it has applied itself, so its callers wait for its state machine, and
+/// sooner or later for its disk. Runs with every heartbeat.
 void Consensus::check_stalls(Instant now, Leader& leader) {
   const bool is_only_voter = std::none_of(leader.peers.begin(), leader.peers.end(),
                                           [](const Progress& peer) { return peer.has_vote(); });

@@ -56,6 +56,7 @@ struct Start {
   LogIndex commit_hint = {1};
   ServerId self = a;
   bool pre_vote = false;  ///< most tests are shorter without
+  bool apply_before_sync = false;
 };
 
 inline Options options_for(const Start& start) {
@@ -65,6 +66,7 @@ inline Options options_for(const Start& start) {
           .commit_timeout = 50ms,
           .leader_lease_timeout = 500ms,
           .pre_vote = start.pre_vote,
+          .apply_before_sync = start.apply_before_sync,
           .seed = 1};
 }
 

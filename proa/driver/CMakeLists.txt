@@ -18,7 +18,7 @@ proa_library(driver
           state_copier.cpp state_metrics.cpp trials.cpp user_restore.cpp
   TESTS   command_queue_test.cpp deadline_timer_test.cpp driver_calls_test.cpp driver_forwarding_test.cpp
           driver_installs_test.cpp driver_limits_test.cpp driver_restore_test.cpp driver_snapshots_test.cpp
-          driver_test.cpp errors_test.cpp follower_order_test.cpp fsm_call_test.cpp fsm_restore_test.cpp
+          driver_slow_disk_test.cpp driver_test.cpp errors_test.cpp follower_order_test.cpp fsm_call_test.cpp fsm_restore_test.cpp
           fsm_snapshot_test.cpp hard_state_test.cpp header_check_test.cpp
           inbox_test.cpp lane_task_test.cpp log_cache_test.cpp metrics_test.cpp pending_callers_test.cpp
           pending_entries_test.cpp proposal_batcher_test.cpp queries_test.cpp read_load_test.cpp

@@ -126,6 +126,8 @@ std::shared_ptr<Applier::Job> Applier::next_job(LogIndex until) const {
   if (std::optional<EntryView> view = around_.log_cache.view(job->range)) {
     job->entries = std::move(*view).prefix(parts_->entries_max, kApplyBytesMax);
     job->range.last = job->entries.last_index();
+  } else {  // the disk may lack those in the cache
+    job->range.last = std::min(last, previous(around_.log_cache.first_index()));
   }
   job->answers.wanted = around_.callers.entries().waiting_in(job->range);
   return job;

@@ -43,7 +43,7 @@ class Applier {
   Applier(ApplierParts parts, Surroundings around)
       : parts_(std::make_shared<const ApplierParts>(std::move(parts))), around_(around) {}
 
-  /// Adds entries that are committed and durable here, each index once.
+  /// Adds committed entries, each index once.
   void add(IndexRange committed);
   /// Starts the next call if entries up to `most` wait and no call is running. The call may run
   /// inline.

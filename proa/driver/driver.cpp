@@ -259,7 +259,8 @@ void Driver::carry_out(core::Effects& effects) {
     std::optional<EntryView> entries = log_cache_.view(effects.write->append);
     PROA_ASSERT(entries.has_value());
     snapshot_taker_.on_appended(kWriteBytesMin + entries->encoded_bytes());
-    writer_.add(*std::move(effects.write), *std::move(entries), core_.leads());
+    writer_.add(*std::move(effects.write), *std::move(entries),
+                {.leads = core_.leads(), .may_lag = core_.applies_before_sync()});
   }
   writer_.start_if_large();
 
@@ -356,6 +357,7 @@ void Driver::on_lost_leadership() {
 void Driver::fail_if_disk_hangs(Instant now) {
   if (core_.leads() || !core_.disk_hangs(now)) return;
   fail_unapplied(hung_disk_error(view_));
+  snapshot_taker_.on_hung_log(hung_disk_error(view_));
 }
 
 /// For callers that wait until this server has applied more than now.
@@ -418,7 +420,8 @@ SnapshotPoint Driver::snapshot_point() const {
   return {.applied = {.term = *term, .index = applied},
           .configuration = now.committed_configuration,
           .newest = now.snapshot,
-          .last_log = now.last_log.index};
+          .last_log = now.last_log.index,
+          .durable = now.durable_index};
 }
 
 ResourceUse Driver::resource_use() const {

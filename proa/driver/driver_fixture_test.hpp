@@ -42,6 +42,7 @@ struct DriverOfAServer : ::testing::Test {
     std::shared_ptr<LeaderLink> leader_link = {};
     std::optional<SnapshotMeta> snapshot = {};
     bool disk_is_full = false;
+    bool apply_before_sync = false;
   };
   DriverOfAServer() : DriverOfAServer(Setting{}) {}
   explicit DriverOfAServer(Setting setting) {
@@ -84,6 +85,7 @@ struct DriverOfAServer : ::testing::Test {
     config.inbox_requests_max = setting.inbox_requests_max;
     config.inbox_bytes_max = setting.inbox_bytes_max;
     config.leader_wait = setting.leader_wait;
+    config.apply_before_sync = setting.apply_before_sync;
     config.logger = logger;
     config.metrics = metrics;
     driver =

@@ -45,12 +45,15 @@ void Driver::leave_when_applied() {
   leave_by_.arm(parts_.runtime->now() + hand_over_limit(parts_.config));
 }
 
+/// An operator may recover the cluster from this server, so a stop waits for such entries.
+bool Driver::applied_before_sync() const { return core_.durable_index() < applier_.started(); }
+
 /// The end of this turn gives followers their last answers, and the next turn sends these.
 /// The stop does not wait for answers that are too large for that.
 void Driver::leave_if_due() {
   if (!running()) return;
   if (hand_over_ && !core_.leads()) leave_when_applied();
-  if (!leave_after_ || applier_.applied() < *leave_after_) return;
+  if (!leave_after_ || applier_.applied() < *leave_after_ || applied_before_sync()) return;
   if (forwarders_ && !core_.leads()) {
     parts_.inbox->close();
     return leave_by_.arm(parts_.runtime->now() + kRefusesFollowersFor);
@@ -118,6 +121,7 @@ void Driver::shut_down(Promise<void> done) {
   shutdown_waits_.push_back(std::move(done));
   if (running() && core_.leads()) return hand_over();
   if (running() && forwarders_ && leave_after_) return;  // see kRefusesFollowersFor
+  if (running() && applied_before_sync()) return leave_when_applied();
   stop();
   if (life_ == Life::ended) end();
 }

@@ -43,8 +43,11 @@ class LogWriter {
   };
   LogWriter(DiskParts parts, Surroundings around);
 
-  /// @param leads  the entries are those of this server as the leader
-  void add(core::Write write, EntryView entries, bool leads);
+  struct Origin {
+    bool leads = false;    ///< the entries are those of this server as the leader
+    bool may_lag = false;  ///< their callers do not wait for this write
+  };
+  void add(core::Write write, EntryView entries, Origin origin);
   /// Starts the next write if one waits and none is running. The write may run inline.
   void start_next();
   /// The same, but only a large write of a leader, which never runs inline.

@@ -60,13 +60,15 @@ void Proposer::refuse_for_full_disk(Instant now) {
            busy_error("the disk of the leader is full; reads are still answered"));
 }
 
-/// A majority can commit without this server's disk and state machine, but callers here wait for
-/// both. While too much waits for them, new proposals stay in the inbox until that is full. The
-/// disk and the state machine request a turn when they complete something.
+/// A majority can commit without this server's disk and state machine. While too much waits for
+/// them, new proposals stay in the inbox until that is full. The disk and the state machine request
+/// a turn when they complete something.
 std::size_t Proposer::proposals_min(Instant now) {
   around_.log_cache.persisted(around_.core.durable_index());
-  const bool is_full = around_.callers.entries().size() >= parts_.requests_max ||
-                       around_.log_cache.undurable_bytes() >= parts_.bytes_max;
+  const std::size_t undurable = around_.log_cache.undurable_bytes();
+  const bool is_full =
+      around_.callers.entries().size() >= parts_.requests_max || undurable >= parts_.bytes_max ||
+      (undurable >= parts_.sizes.undurable_bytes && around_.core.applies_before_sync());
   return is_full ? ProposalBatcher::kNoRound : batcher_.proposals_min(now);
 }
 

@@ -18,6 +18,9 @@ struct RoundSizes {
   std::size_t large_write_bytes = std::size_t{128} << 10;
   /// The same while writes are slow. The disk then limits the rate, so it should begin early.
   std::size_t large_slow_write_bytes = std::size_t{32} << 10;
+  /// With Config::apply_before_sync, no round begins while so many bytes are not durable here. A
+  /// snapshot, a stop and the next vote wait for them.
+  std::size_t undurable_bytes = std::size_t{16} << 20;
 };
 
 }  // namespace proa::driver

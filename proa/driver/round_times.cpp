@@ -1,5 +1,6 @@
 #include "proa/driver/round_times.hpp"
 
+#include <algorithm>
 #include <string_view>
 
 namespace proa::driver {
@@ -29,7 +30,8 @@ void RoundTimes::on_progress(const Progress& progress, Instant now) {
 
 void RoundTimes::on_answered(Instant now) {
   reach(answered, reached_[applied], now);
-  std::erase_if(rounds_, [&](const Round& round) { return round.last <= reached_[answered]; });
+  const LogIndex done = std::min(reached_[answered], reached_[synced]);
+  std::erase_if(rounds_, [&](const Round& round) { return round.last <= done; });
 }
 
 void RoundTimes::reach(Stage stage, LogIndex up_to, Instant now) {

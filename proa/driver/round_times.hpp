@@ -14,7 +14,7 @@ namespace proa::driver {
 /// round and stage, however many commands the round has. Threads: the loop.
 class RoundTimes {
  public:
-  /// Later rounds are not measured while so many are unanswered.
+  /// Later rounds are not measured while so many are unanswered or not synced.
   static constexpr std::size_t kRoundsMax = 64;
 
   explicit RoundTimes(std::shared_ptr<MetricsSink> metrics);
@@ -42,7 +42,7 @@ class RoundTimes {
   void reach(Stage stage, LogIndex up_to, Instant now);
 
   std::shared_ptr<MetricsSink> metrics_;
-  std::vector<Round> rounds_;  ///< unanswered, oldest first
+  std::vector<Round> rounds_;  ///< unanswered or not synced, oldest first
   std::array<LogIndex, 4> reached_ = {};
 };
 

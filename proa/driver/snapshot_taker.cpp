@@ -162,6 +162,7 @@ void SnapshotTaker::replace_newest() {
 /// If the committed configuration comes from an entry that is not applied yet, a later turn tries
 /// again.
 void SnapshotTaker::start_next() {
+  if (waits_for_log_ != nullptr) return write_if_durable(current_point_());
   if (busy_ || (!due_ && !replaces_ && waiting_.empty())) return;
   if (waiting_.empty() && parts_.runtime->now() < retry_at_) return;
   const SnapshotPoint point = current_point_();
@@ -197,16 +198,32 @@ void SnapshotTaker::on_view(std::shared_ptr<Job> job) {
   served_ = std::exchange(waiting_, {});
   if (!job->view) return finish(fail(std::move(job->view).error()));
   job->meta = {.last = point.applied, .configuration = point.configuration};
-  write(std::move(job));
+  if (!(*job->view)->is_copy()) {
+    around_.applier.pause();
+    ++pauses_;
+  }
+  waits_for_log_ = std::move(job);
+  write_if_durable(point);
+}
+
+/// A start would take a snapshot that ends after the log for one that a leader has sent.
+void SnapshotTaker::write_if_durable(const SnapshotPoint& point) {
+  if (waits_for_log_->meta.last.index <= point.durable) write(std::exchange(waits_for_log_, {}));
+}
+
+void SnapshotTaker::on_hung_log(Error why) {
+  if (std::exchange(waits_for_log_, {}) == nullptr) return;
+  around_.applier.resume();
+  why.outcome = Outcome::not_executed;
+  finish(fail(std::move(why)));
 }
 
 /// The view may still refer to the state of the state machine, which apply would change.
 void SnapshotTaker::write(std::shared_ptr<Job> job) {
   if (!(*job->view)->is_copy()) {
-    around_.applier.pause();
     // What a task posts to the loop arrives when the task ends, so another lane passes it on.
     // That lane may be slow: the next snapshot may have paused the applier by then.
-    auto end_pause = lifetime_.guard([this, pause = ++pauses_] {
+    auto end_pause = lifetime_.guard([this, pause = pauses_] {
       if (pause == pauses_) around_.applier.resume();
     });
     Fn<void()> resume = lane_task(parts_.runtime, [] {}, std::move(end_pause));
@@ -264,6 +281,7 @@ void SnapshotTaker::complete(std::vector<Promise<SnapshotMeta>> callers,
 }
 
 void SnapshotTaker::stop(const Error& why, Duration wait) {
+  if (std::exchange(waits_for_log_, {}) != nullptr) busy_ = false;
   if (busy_ && served_.empty() && !needs_replacement_ && wait < Duration::max()) {
     log(*parts_.logger, LogLevel::info,
         "cancels the running snapshot unless it ends within " + to_string(wait));

@@ -24,6 +24,7 @@ struct SnapshotPoint {
   ConfigurationAt configuration = {};  ///< the committed one, perhaps of a later entry
   LogPosition newest = {};             ///< the end of the newest stored snapshot
   LogIndex last_log = {};
+  LogIndex durable = {};  ///< of the log; before `applied` only with Config::apply_before_sync
 
   /// A snapshot holds the configuration in force at its end.
   bool has_configuration() const { return configuration.index <= applied.index; }
@@ -41,7 +42,8 @@ struct SnapshotTakerParts {
 /// Takes snapshots of the state machine, one at a time: when a caller asks, and when the log has
 /// grown by ReloadableConfig::snapshot_threshold since the last one, checked once in each
 /// snapshot_interval, or by snapshot_threshold_bytes. The state machine hands out a view of its
-/// state between two calls of Fsm::apply; the snapshot lane writes it. Threads: the loop.
+/// state between two calls of Fsm::apply; the snapshot lane writes it once the log has its entries.
+/// Threads: the loop.
 class SnapshotTaker {
  public:
   /// Callers that wait here, beside those in the inbox.
@@ -73,8 +75,11 @@ class SnapshotTaker {
   void on_appended(std::size_t bytes);
   /// Starts a snapshot if one is due and can start now. Once in every turn, not after stop().
   void start_next();
+  /// Fails a snapshot that waits until the log has its entries.
+  void on_hung_log(Error why);
   /// Takes no more snapshots and fails all callers. Cancels a running one after `wait`, unless a
-  /// caller or replace_newest() has asked for it: the next start may need it.
+  /// caller or replace_newest() has asked for it: the next start may need it. One that still waits
+  /// for the log is not stored.
   void stop(const Error& why, Duration wait);
 
  private:
@@ -88,6 +93,7 @@ class SnapshotTaker {
   void become_due();
   void begin(LogPosition newest);
   void on_view(std::shared_ptr<Job> job);
+  void write_if_durable(const SnapshotPoint& point);
   void write(std::shared_ptr<Job> job);
   void on_written(const Job& job);
   void report(const Job& job);
@@ -104,6 +110,7 @@ class SnapshotTaker {
   std::vector<Promise<SnapshotMeta>> waiting_;
   std::vector<Promise<SnapshotMeta>> served_;               ///< by the running snapshot
   std::map<std::uint64_t, Promise<OpenSnapshot>> opening_;  ///< by number
+  std::shared_ptr<Job> waits_for_log_;                      ///< the running snapshot, or nullptr
   std::uint64_t newest_opening_ = 0;
   std::uint64_t unchecked_bytes_ = 0;  ///< appended since the last check of the log's size
   Instant retry_at_ = {};

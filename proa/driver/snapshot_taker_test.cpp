@@ -40,7 +40,10 @@ struct StopDuringASnapshot : PartsOfADriver {
        .snapshot_lane = *snapshot_lane,
        .turn = turn},
       {.snapshot_interval = 5ms, .snapshot_threshold = 1},
-      [] { return SnapshotPoint{.applied = {.term = {1}, .index = {1}}, .last_log = {1}}; }};
+      [] {
+        return SnapshotPoint{
+            .applied = {.term = {1}, .index = {1}}, .last_log = {1}, .durable = {1}};
+      }};
 };
 
 TEST_F(StopDuringASnapshot, CancelsItAfterTheWait) {

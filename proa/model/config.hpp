@@ -102,6 +102,10 @@ struct Config : ReloadableConfig {
   /// How long a server that stops waits for a snapshot that a threshold has begun; may be 0. Then
   /// further writes to its sink fail with Errc::shutdown, and the log keeps its entries.
   Duration shutdown_snapshot_wait = Duration::max();
+  /// A leader applies and answers a command once a majority has synced it, also if its own disk has
+  /// not. It takes no proposals while that disk lacks 16 MiB. After a crash its log may lack
+  /// commands that it has answered, and that Fsm::durable_index covers.
+  bool apply_before_sync = false;
 };
 
 /// Checks the rules of hashicorp/raft's ValidateConfig in the same order, then the other fields.

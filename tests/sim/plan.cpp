@@ -58,6 +58,7 @@ void draw_use(Choices random, Plan& plan) {
     plan.cluster.network.delay_min = 7ms;
     plan.cluster.network.delay_max = 8ms;
   }
+  plan.cluster.config.apply_before_sync = random.percent(50);
 }
 
 }  // namespace

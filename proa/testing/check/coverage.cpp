@@ -90,6 +90,7 @@ const char* name_of(Sometimes condition) {
       "write lost in a crash",
       "write kept in a crash",
       "committed before the own sync",
+      "applied before the own sync",
       "older term committed along",
       "snapshot over a conflict",
       "snapshot beyond the log",

@@ -104,6 +104,7 @@ enum class Sometimes : std::uint8_t {
   write_lost_in_crash,
   write_kept_in_crash,
   committed_before_own_sync,   ///< a leader's entry, by its followers
+  applied_before_own_sync,     ///< see Config::apply_before_sync
   older_term_committed_along,  ///< with an entry of the leader's own term
   // Snapshots.
   snapshot_over_conflict,  ///< the replaced log had other entries, or more

@@ -69,6 +69,7 @@ void Invariants::process_ended(std::size_t server) {
   shadows_[server].applied = {};
   shadows_[server].run = {};
   shadows_[server].restore_asked = false;
+  shadows_[server].commit_as_leader = {};
 }
 
 void Invariants::replaced(std::size_t server, const Server& by) {

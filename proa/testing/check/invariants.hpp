@@ -113,6 +113,9 @@ class Invariants {
   // The state machine and the node.
   /// A new state machine has the entries up to `last` from a storage of its own.
   void starts_with(std::size_t server, LogIndex last);
+  void set_apply_before_sync(std::size_t server, bool is_set) {
+    shadows_[server].applies_before_sync = is_set;
+  }
   void applies(std::size_t server, const Committed& entry);
   /// The state machine has got all entries up to `last`, including no-ops and configurations.
   void runs_up_to(std::size_t server, LogIndex last);

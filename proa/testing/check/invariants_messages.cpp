@@ -211,6 +211,7 @@ void Invariants::core_state(std::size_t server, const CoreState& state) {
   if (has_changed || has_committed) by.changing = by.latest != by.committed;
   if (led && !state.leads) count_step_down(by, state.term);
   if (state.leads) leads(by, state.term);
+  if (state.leads) by.commit_as_leader = state.commit;
   if (is_new || has_changed) check_configurations_meet(by);
   check_order(by, state);
   if (state.commit < by.commit) {
@@ -310,7 +311,9 @@ void Invariants::applies(std::size_t server, const Committed& entry) {
     violated("each entry once, in order: " + at.id.value + " applies " + to_string(index) +
              " after " + to_string(at.applied));
   }
-  if (at.log.find(index) == nullptr && index >= at.log.first()) {
+  const bool is_synced = at.log.find(index) != nullptr || index < at.log.first();
+  if (!is_synced) coverage_.happened(Sometimes::applied_before_own_sync);
+  if (!is_synced && (!at.applies_before_sync || at.commit_as_leader < index)) {
     violated("apply: " + at.id.value + " applies " + to_string(index) +
              ", its durable log ends at " + to_string(at.log.last()));
   }

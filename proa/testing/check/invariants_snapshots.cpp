@@ -18,6 +18,10 @@ bool Invariants::covers_committed(const ServerShadow& at, LogPosition last, cons
 void Invariants::snapshot_write_ends(std::size_t server, const SnapshotMeta& meta) {
   ServerShadow& at = shadows_[server];
   if (covers_committed(at, meta.last, "stores a snapshot up to")) check_configuration_of(at, meta);
+  const bool is_own = at.leading && !is_users_restore(server, meta);
+  if (!is_own || meta.last.index <= std::max(at.log.last(), at.snapshot.index)) return;
+  violated("snapshots: " + at.id.value + " stores one up to " + to_string(meta.last) +
+           ", its durable log ends at " + to_string(at.log.last()));
 }
 
 // A snapshot holds the configuration that was in force at its last entry (paper §7).

@@ -241,6 +241,13 @@ TEST_F(InvariantsOf, ApplicationsRefuseWhatIsNotDurableHere) {
   EXPECT_EQ(verdict(), "apply");
 }
 
+TEST_F(InvariantsOf, ApplicationsBeforeTheSyncAreOnlyForALeader) {
+  invariants.set_apply_before_sync(2, true);
+  invariants.core_state(0, {.commit = {3}});
+  invariants.applies(2, {.index = {1}, .term = {1}, .command = view_of("a")});
+  EXPECT_EQ(verdict(), "apply");
+}
+
 // Term, vote and entries must be durable before a message depends on them.
 TEST_F(InvariantsOf, MessagesRefuseAVoteRequestBeforeTheOwnVoteIsDurable) {
   invariants.sends(1, vote_request(2, "s2"));

@@ -98,6 +98,8 @@ struct ServerShadow {
   LogIndex run = {};          ///< the last entry run, including no-ops and configurations
   Configuration latest = {};  ///< in force, committed or not
   Configuration committed = {};
+  bool applies_before_sync = false;  ///< Config::apply_before_sync
+  LogIndex commit_as_leader = {};    ///< its commit index when it led last
 };
 
 }  // namespace proa::testing

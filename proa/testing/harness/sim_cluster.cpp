@@ -296,6 +296,7 @@ void SimCluster::launch(std::size_t server, std::optional<std::uint64_t> crash_a
   Config config = options_.config;
   config.local_id = servers_[server].id;
   if (options_.adjust_config) options_.adjust_config(server, config);
+  invariants_->set_apply_before_sync(server, config.apply_before_sync);
   const std::uint64_t lost_before = invariants_->counters().writes_lost;
   CoreProbe::Hooks hooks{
       .stepped = [this] { notice_leader(); },

@@ -25,7 +25,10 @@ class CoreProbe final : public driver::Probe {
 
   driver::RoundSizes round_sizes() const override {
     if (!small_rounds_) return {};
-    return {.split_commands = 2, .round_bytes = 16 << 10, .large_write_bytes = 512};
+    return {.split_commands = 2,
+            .round_bytes = 16 << 10,
+            .large_write_bytes = 512,
+            .undurable_bytes = 16 << 10};
   }
   void taken(const core::Effects&, const core::View& view) override {
     Invariants::CoreState state{
