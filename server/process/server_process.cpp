@@ -195,6 +195,7 @@ Result<Config> ServerProcess::raft_config() const {
   // The state machine gets one call in a turn, and a busy turn takes thousands of commands.
   config.apply_entries_max = 16384;
   config.shutdown_snapshot_wait = settings_.stop_limit / 4;  // the clients get half
+  config.apply_before_sync = true;
   config.logger = logger_;
   forward_writes(config);
   if (http_ != nullptr) config.metrics = http_->metrics();

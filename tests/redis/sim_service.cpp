@@ -39,6 +39,7 @@ void add_redis_service(testing::SimClusterOptions& options,
                        std::uint64_t memory_max) {
   server::forward_writes(options.config);
   options.config.shutdown_on_remove = false;  // as in proa serve
+  options.config.apply_before_sync = true;    // likewise
   options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
   options.make_service = [client_address,
                           memory_max](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
