@@ -6,11 +6,12 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
-tail, server, commands, setups, distance, batches, pipeline, etcd, pauses, bursts, start, restart, memory,
-restores, transfer and failover.
+tail, server, commands, setups, distance, disks, batches, pipeline, etcd, pauses, bursts, start, restart,
+memory, restores, transfer and failover.
 Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
 --docs also writes tables, bars and a plot to docs/. The second line of options is for writes and machine;
---against also measures the programs of another build, for writes, commands, setups, distance and batches.
+--against also measures the programs of another build, for writes, commands, setups, distance, disks and
+batches.
 The exit status is 1 only if a command failed.
 """
 
@@ -39,6 +40,7 @@ import plot
 import redis_benchmark
 import restart
 import restores
+import slow_disks
 import tables
 import tail
 import tenfold
@@ -49,6 +51,7 @@ DOCS = pathlib.Path(__file__).resolve().parents[1] / "docs"
 PICTURE = "images/performance.svg"
 KINDS = ("loop", "thread")
 COMPACT_BYTES = 200_000_000  # of log between two snapshots
+NO_SLOW_DISKS = "Slow disks are skipped: slow_sync.so is missing; build the target slow_sync."
 
 
 @contextlib.contextmanager
@@ -151,19 +154,30 @@ def measure_setups(arguments: argparse.Namespace) -> tuple[list[str], list[table
     return [f"Requests a second, median of {rounds}:", redis_benchmark.server_table(rates)], []
 
 
+def builds_of(arguments: argparse.Namespace) -> dict[str, pathlib.Path]:
+    other = {", other build": arguments.against / "proa"} if arguments.against else {}
+    return {"": arguments.binaries / "proa", **other}
+
+
 def measure_distance(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
     setups, turns, seconds = (distance.SETUPS[:2], 1, 0.1) if arguments.quick else (distance.SETUPS, 7, 1.5)
-    programs = {"": arguments.binaries / "proa"}
-    if arguments.against:
-        programs[", other build"] = arguments.against / "proa"
     slow_sync = arguments.binaries / "slow_sync.so"
     skipped = []
     if not slow_sync.exists():
-        skipped = [f"Slow disks are skipped: {slow_sync.name} is missing; build the target slow_sync."]
+        skipped = [NO_SLOW_DISKS]
         setups = tuple(setup for setup in setups if not setup.has_slow_disks)
     with folder_for(arguments, "distance") as folder:
         return [*skipped, f"Medians of {turns} turns:",
-                distance.measure(programs, slow_sync, folder, setups, turns, seconds)], []
+                distance.measure(builds_of(arguments), slow_sync, folder, setups, turns, seconds)], []
+
+
+def measure_disks(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    slow_sync = arguments.binaries / "slow_sync.so"
+    if not slow_sync.exists():
+        return [NO_SLOW_DISKS], []
+    turns, seconds = (1, 0.1) if arguments.quick else (15, 1.5)
+    with folder_for(arguments, "disks") as folder:
+        return [slow_disks.measure(builds_of(arguments), slow_sync, folder, turns, seconds)], []
 
 
 def measure_batches(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
@@ -272,8 +286,8 @@ def measure_failover(arguments):
 PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
          "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
          "commands": measure_commands, "setups": measure_setups, "distance": measure_distance,
-         "batches": measure_batches, "pipeline": measure_pipeline, "etcd": measure_etcd,
-         "pauses": measure_pauses, "bursts": measure_bursts, "start": measure_start,
+         "disks": measure_disks, "batches": measure_batches, "pipeline": measure_pipeline,
+         "etcd": measure_etcd, "pauses": measure_pauses, "bursts": measure_bursts, "start": measure_start,
          "restart": measure_restart, "memory": measure_memory, "restores": measure_restores,
          "transfer": measure_transfer, "failover": measure_failover}
 
