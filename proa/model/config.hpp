@@ -103,7 +103,7 @@ struct Config : ReloadableConfig {
   /// further writes to its sink fail with Errc::shutdown, and the log keeps its entries.
   Duration shutdown_snapshot_wait = Duration::max();
   /// A leader applies and answers a command once a majority has synced it, also if its own disk has
-  /// not. It takes no proposals while that disk lacks 16 MiB. After a crash its log may lack
+  /// not. It takes no proposals while 16 MiB are not synced here. After a crash its log may lack
   /// commands that it has answered, and that Fsm::durable_index covers.
   bool apply_before_sync = false;
 };
