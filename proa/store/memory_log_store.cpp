@@ -9,37 +9,45 @@
 namespace proa {
 
 struct MemoryLogStore::Content {
+  struct Piece {
+    EntryView entries = {};
+    std::uint64_t end = 0;  ///< that of the piece before, plus the bytes of these entries
+  };
   store::LogOutline outline = {};
-  std::deque<EntryView> pieces = {};  ///< consecutive; cover the outline's range
+  std::deque<Piece> pieces = {};  ///< consecutive; cover the outline's range
+
+  std::uint64_t end() const { return pieces.empty() ? 0 : pieces.back().end; }
+  void append(const EntryView& entries) {
+    pieces.push_back({.entries = entries, .end = end() + entries.encoded_bytes()});
+  }
 
   void cut_suffix(LogIndex from) {
     outline.cut_suffix(from);
-    while (!pieces.empty() && pieces.back().first_index() >= from) {
+    while (!pieces.empty() && pieces.back().entries.last_index() >= from) {
+      const EntryView last = std::move(pieces.back().entries);
       pieces.pop_back();
-    }
-    if (!pieces.empty() && pieces.back().last_index() >= from) {
-      pieces.back() = pieces.back().sub({pieces.back().first_index(), previous(from)});
+      if (last.first_index() < from) append(last.sub({last.first_index(), previous(from)}));
     }
   }
 
   void cut_prefix(LogIndex first) {
     outline.cut_prefix(first);
-    while (!pieces.empty() && pieces.front().last_index() < first) {
+    while (!pieces.empty() && pieces.front().entries.last_index() < first) {
       pieces.pop_front();
     }
-    if (!pieces.empty() && pieces.front().first_index() < first) {
-      pieces.front() = pieces.front().sub({first, pieces.front().last_index()});
-    }
+    if (pieces.empty()) return;
+    EntryView& oldest = pieces.front().entries;
+    if (oldest.first_index() < first) oldest = oldest.sub({first, oldest.last_index()});
   }
 
   EntryView sub(IndexRange range) const {
-    auto piece = std::upper_bound(
-        pieces.begin(), pieces.end(), range.first,
-        [](LogIndex index, const EntryView& candidate) { return index <= candidate.last_index(); });
+    auto piece = std::ranges::partition_point(
+        pieces, [&](const Piece& one) { return one.entries.last_index() < range.first; });
     EntryView found;
-    for (; piece != pieces.end() && piece->first_index() <= range.last; ++piece) {
-      found.append(piece->sub({std::max(range.first, piece->first_index()),
-                               std::min(range.last, piece->last_index())}));
+    for (; piece != pieces.end() && piece->entries.first_index() <= range.last; ++piece) {
+      const EntryView& entries = piece->entries;
+      found.append(entries.sub({std::max(range.first, entries.first_index()),
+                                std::min(range.last, entries.last_index())}));
     }
     return found;
   }
@@ -73,7 +81,7 @@ Result<void> MemoryLogStore::write(const LogBatch& batch) {
       content.pieces.clear();
     }
     content.outline.append(added);
-    if (!batch.entries.empty()) content.pieces.push_back(batch.entries);
+    if (!batch.entries.empty()) content.append(batch.entries);
     content.outline.hint(batch.commit_hint);
   });
   return {};
@@ -86,14 +94,11 @@ Result<void> MemoryLogStore::truncate_prefix(LogIndex last_removed) {
 
 LogIndex MemoryLogStore::first_within(std::uint64_t bytes) const {
   return content_->with([&](const Content& content) {
-    LogIndex first = next(content.outline.last());
-    std::uint64_t taken = 0;
-    for (auto piece = content.pieces.rbegin(); piece != content.pieces.rend(); ++piece) {
-      taken += piece->encoded_bytes();
-      if (taken > bytes) break;
-      first = piece->first_index();
-    }
-    return first;
+    const auto first = std::ranges::partition_point(content.pieces, [&](const Content::Piece& one) {
+      return content.end() - one.end + one.entries.encoded_bytes() > bytes;
+    });
+    return first == content.pieces.end() ? next(content.outline.last())
+                                         : first->entries.first_index();
   });
 }
 

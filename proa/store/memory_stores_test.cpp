@@ -32,6 +32,21 @@ EntryView commands(std::uint64_t first, std::uint64_t count, std::size_t bytes) 
   return EntryView{wire::encode_block(entries)};
 }
 
+TEST(MemoryLogStore, FindsTheOldestWriteWithinSomeBytesAlsoAfterRemovals) {
+  const std::size_t one = commands(1, 1, 100).encoded_bytes();
+  MemoryLogStore log;
+  for (const std::uint64_t first : {1U, 5U, 9U})
+    ASSERT_TRUE(log.write({.entries = commands(first, 4, 100)}));
+  EXPECT_EQ(log.first_within(4 * one - 1), LogIndex{13});
+  EXPECT_EQ(log.first_within(8 * one), LogIndex{5});
+  ASSERT_TRUE(log.truncate_prefix({2}));
+  ASSERT_TRUE(log.write({.truncate_from = LogIndex{7}, .entries = commands(7, 1, 100)}));
+  EXPECT_EQ(log.first_within(3 * one - 1), LogIndex{7});
+  EXPECT_EQ(log.first_within(5 * one - 1), LogIndex{5});
+  EXPECT_EQ(log.first_within(5 * one), LogIndex{3});
+  EXPECT_EQ(log.first_within(UINT64_MAX), LogIndex{3});
+}
+
 // Goal: the store behaves like LogModel. Method: random steps; compare the summary and a random
 // range after each.
 TEST(MemoryLogStore, MatchesLogModelAfterEveryStep) {
