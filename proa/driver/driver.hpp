@@ -167,6 +167,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void on_hand_over_end(const core::Completion& completion);
   void leave_when_applied();
   bool applied_before_sync() const;
+  void warn_if_log_lags() const;
   void leave_if_due();
   void fail_waiting_if_gone(bool lost_leadership);
   void stop();

@@ -131,8 +131,11 @@ TEST_F(DriverBeforeItsSync, WritesWhatItHasAnsweredBeforeItStops) {
   runtime->loop().post([this] { driver->shut_down(Promise<void>{runtime}); });
   settle();
   receive_append({.term = {2}, .index = {4}}, {}, {3});
+  settle();
+  logger->is_enabled = true;
   run_until([this] { return listener->has_ended; });
   EXPECT_EQ(last_on_disk(), LogIndex{4});
+  EXPECT_EQ(logger->lines, std::vector<std::string>{});
 }
 
 TEST_F(DriverBeforeItsSync, WritesThatAlsoIfItLeadsNoMore) {
@@ -143,6 +146,15 @@ TEST_F(DriverBeforeItsSync, WritesThatAlsoIfItLeadsNoMore) {
   runtime->loop().post([this] { driver->shut_down(Promise<void>{runtime}); });
   run_until([this] { return listener->has_ended; });
   EXPECT_EQ(last_on_disk(), LogIndex{4});
+}
+
+TEST_F(DriverBeforeItsSync, WarnsIfItStopsBeforeItsDiskHasWhatItHasAnswered) {
+  commit();
+  logger->is_enabled = true;
+  Fn<void()> close = [this] { driver->close(); };
+  runtime->run_on_loop(close);
+  ASSERT_EQ(logger->lines.size(), 1U);
+  EXPECT_NE(logger->lines[0].find("applied up to 3, but its log may end at 2"), std::string::npos);
 }
 
 struct DriverBeforeItsInlineSync : DriverOfAServer {

@@ -2,6 +2,7 @@
 
 #include "proa/driver/driver.hpp"
 #include "proa/driver/errors.hpp"
+#include "proa/driver/log.hpp"
 
 namespace proa::driver {
 namespace {
@@ -48,6 +49,14 @@ void Driver::leave_when_applied() {
 /// An operator may recover the cluster from this server, so a stop waits for such entries.
 bool Driver::applied_before_sync() const { return core_.durable_index() < applier_.started(); }
 
+void Driver::warn_if_log_lags() const {
+  if (!applied_before_sync()) return;
+  log(*parts_.config.logger, LogLevel::warn,
+      "stops with entries applied up to " + to_string(applier_.started()) +
+          ", but its log may end at " + to_string(core_.durable_index()) +
+          "; compare the logs of all servers before a recovery");
+}
+
 /// The end of this turn gives followers their last answers, and the next turn sends these.
 /// The stop does not wait for answers that are too large for that.
 void Driver::leave_if_due() {
@@ -77,6 +86,7 @@ void Driver::fail_waiting_if_gone(bool lost_leadership) {
 void Driver::stop() {
   if (!running()) return;
   life_ = Life::stopping;
+  warn_if_log_lags();
   state_metrics_.on_end();
   publish_last_view();
   parts_.inbox->close();
