@@ -1,3 +1,5 @@
+#include <set>
+
 #include "proa/driver/driver_fixture_test.hpp"
 
 namespace proa::driver {
@@ -21,8 +23,8 @@ struct DriverSnapshots : DriverOfAServer {
   }
   std::size_t stored() const { return snapshots->list()->size(); }
 
-  void commit_one() {
-    propose();
+  void commit_one(const std::string& command = "command") {
+    propose(1, command);
     settle();
     accept_append("b");
     settle();
@@ -100,6 +102,23 @@ TEST_F(DriverSnapshots, AreDueByBytesWithoutAWaitForTheInterval) {
   EXPECT_GT(stored(), 0U);
   const IndexRange left = logs->open()->log.entries;
   EXPECT_LT(left.size(), 20U) << "although trailing_logs is 10240";
+}
+
+TEST_F(DriverSnapshots, AreDueAfterARandomPartOfTheBytes) {
+  become_leader();
+  ReloadableConfig config;
+  config.snapshot_threshold_bytes = 64 * std::uint64_t{10'100};
+  reload(config);
+  std::set<std::uint64_t> entries_between;
+  for (int written = 0; written < 2000; ++written) {
+    const LogIndex before = listener->view.snapshot.index;
+    commit_one(std::string(10'000, 'x'));
+    const LogIndex after = listener->view.snapshot.index;
+    if (LogIndex{} < before && before < after) entries_between.insert(after.value - before.value);
+  }
+  ASSERT_GE(entries_between.size(), 10U);
+  EXPECT_GE(*entries_between.begin(), 56U);
+  EXPECT_LE(*entries_between.rbegin(), 72U);
 }
 
 TEST_F(DriverSnapshots, AreNotDueAgainForTheEntriesOfTheOneBeingWritten) {

@@ -1,5 +1,6 @@
 #include "proa/driver/snapshot_taker.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "proa/driver/errors.hpp"
@@ -11,7 +12,10 @@ namespace {
 
 constexpr std::uint64_t kLogsPerDisk = 16;
 constexpr std::uint64_t kLogBytesOfUnknownDisk = std::uint64_t{1} << 30;
-constexpr std::uint64_t kChecksPerLog = 8;
+/// The size of the log is checked in so many steps of log_bytes_max().
+constexpr std::uint64_t kStepsPerLog = 64;
+/// A snapshot is due up to so many steps before or after the log has that many bytes.
+constexpr std::uint64_t kSpreadSteps = 8;
 /// After a failure, unless a caller asks. Each attempt may write until the disk is full.
 constexpr Duration kRetryPause = std::chrono::seconds{5};
 
@@ -71,6 +75,7 @@ SnapshotTaker::SnapshotTaker(SnapshotTakerParts parts, Surroundings around,
       current_point_(std::move(current_point)),
       random_(parts_.runtime->seed()),
       disk_bytes_(parts_.logs->disk_bytes()),
+      due_step_(random_.below(2 * kSpreadSteps)),
       timer_(parts_.runtime, [this] {
         arm();
         check_log_size();
@@ -95,9 +100,17 @@ void SnapshotTaker::arm() {
 
 void SnapshotTaker::on_appended(std::size_t bytes) {
   unchecked_bytes_ += bytes;
-  if (unchecked_bytes_ < log_bytes_max() / kChecksPerLog) return;
+  if (unchecked_bytes_ < log_bytes_max() / kStepsPerLog) return;
   unchecked_bytes_ = 0;
-  if (is_too_heavy(current_point_())) become_due();
+  if (next(current_point_().newest.index) < parts_.logs->first_within(due_bytes())) become_due();
+}
+
+/// All servers have the same log. With the same limit they would take their snapshots at the same
+/// time, and no majority would be free to commit.
+std::uint64_t SnapshotTaker::due_bytes() const {
+  const std::uint64_t step = log_bytes_max() / kStepsPerLog;
+  const std::uint64_t earliest = log_bytes_max() - kSpreadSteps * step;
+  return earliest + std::min(due_step_ * step, UINT64_MAX - earliest);
 }
 
 std::uint64_t SnapshotTaker::log_bytes_max() const {
@@ -111,15 +124,10 @@ LogIndex SnapshotTaker::too_old() const {
   return first == LogIndex{} ? first : previous(first);
 }
 
-/// The entries since the newest snapshot take more than log_bytes_max().
-bool SnapshotTaker::is_too_heavy(const SnapshotPoint& point) const {
-  return point.newest.index < too_old();
-}
-
 void SnapshotTaker::check_log_size() {
   const SnapshotPoint point = current_point_();
   const IndexRange added{.first = next(point.newest.index), .last = point.last_log};
-  if (added.size() >= config_.snapshot_threshold || is_too_heavy(point)) become_due();
+  if (added.size() >= config_.snapshot_threshold || point.newest.index < too_old()) become_due();
 }
 
 void SnapshotTaker::compact_if_full() {
@@ -246,6 +254,7 @@ void SnapshotTaker::on_written(const Job& job) {
   needs_replacement_ = false;
   replaces_ = false;  // requests that came meanwhile were about older snapshots
   due_ = job.meta.last.index < too_old();  // so were the checks of the log's size
+  due_step_ = random_.below(2 * kSpreadSteps);
   log(*parts_.logger, LogLevel::info,
       "snapshot " + job.meta.id + " is stored, " + std::to_string(job.meta.size) +
           " bytes of state up to " + to_string(job.meta.last));

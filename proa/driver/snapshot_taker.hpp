@@ -88,8 +88,8 @@ class SnapshotTaker {
   void check_log_size();
   void compact_if_full();
   std::uint64_t log_bytes_max() const;
+  std::uint64_t due_bytes() const;
   LogIndex too_old() const;
-  bool is_too_heavy(const SnapshotPoint& point) const;
   void become_due();
   void begin(LogPosition newest);
   void on_view(std::shared_ptr<Job> job);
@@ -106,6 +106,7 @@ class SnapshotTaker {
   Fn<SnapshotPoint()> current_point_;
   Random random_;
   const std::uint64_t disk_bytes_;  ///< 0: unknown
+  std::uint64_t due_step_;          ///< drawn anew for each snapshot; see due_bytes()
   DeadlineTimer timer_;
   std::vector<Promise<SnapshotMeta>> waiting_;
   std::vector<Promise<SnapshotMeta>> served_;               ///< by the running snapshot

@@ -25,9 +25,9 @@ struct ReloadableConfig {
   /// At least 5 ms. For so long after it has heard a leader, a server also refuses its vote.
   Duration heartbeat_timeout = std::chrono::milliseconds{1000};
   Duration election_timeout = std::chrono::milliseconds{1000};  ///< at least heartbeat_timeout
-  /// A snapshot is also due after so many bytes of log, without a wait for snapshot_interval, and
-  /// no more bytes stay in the log behind it. 0: one sixteenth of the disk, 1 GiB if its size is
-  /// unknown.
+  /// A snapshot is also due after so many bytes of log, give or take an eighth, without a wait for
+  /// snapshot_interval. At most this threshold stays in the log behind it. 0: one sixteenth of the
+  /// disk, 1 GiB if its size is unknown.
   std::uint64_t snapshot_threshold_bytes = 0;
   friend bool operator==(const ReloadableConfig&, const ReloadableConfig&) = default;
 };

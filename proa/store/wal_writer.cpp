@@ -11,8 +11,8 @@ namespace proa::store {
 namespace {
 
 constexpr std::uint64_t kSegmentsPerDisk = 64;
-/// One spare is ready while the newest segment fills. Under an even load the number of segments
-/// between two removals differs by one, and so does the number that a removal leaves.
+/// One spare is ready while the newest segment fills. Among up to eight segments between two
+/// removals, their number differs by about one, and so does the number that a removal leaves.
 constexpr std::size_t kSparesBeyondNeed = 3;
 /// With more zeros after a batch fewer syncs are slow, but each of them takes longer.
 constexpr std::uint64_t kZeroBytesMax = std::uint64_t{192} << 10;

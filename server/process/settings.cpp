@@ -206,7 +206,7 @@ constexpr std::array<Setting, 19> kSettings{{
      "take a snapshot within a minute after this many commands (200000, more with much data)",
      set_snapshot_entries},
     {"snapshot_bytes", "SIZE",
-     "take a snapshot also after this much log, for example 512mb (0, by the size of the data)",
+     "take a snapshot also after about this much log, such as 512mb (0, by the size of the data)",
      set_snapshot_bytes},
     {"trailing", "N", "log entries to keep after a snapshot, for followers that lag (10240)",
      set_trailing},
