@@ -28,6 +28,7 @@ import core_alone
 import distance
 import failover
 import follower_and_tls
+import freed_memory
 import large_snapshot
 import loads
 import long_log
@@ -118,9 +119,11 @@ def measure_loads(arguments):
 
 def measure_tail(arguments):
     with folder_for(arguments, "tail") as folder:
-        return tail.measure(arguments.binaries, folder, arguments.seconds,
-                            compact_bytes=0 if arguments.quick else COMPACT_BYTES,
-                            turns=1 if arguments.quick else 10)
+        parts, bars = tail.measure(arguments.binaries, folder, arguments.seconds,
+                                   compact_bytes=0 if arguments.quick else COMPACT_BYTES,
+                                   turns=1 if arguments.quick else 10)
+        mib, seconds = (16, 0.1) if arguments.quick else (1024, 4)
+        return [*parts, freed_memory.measure(folder, mib, seconds)], bars
 
 
 def measure_server(arguments):

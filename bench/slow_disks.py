@@ -58,6 +58,8 @@ def measure(programs: Mapping[str, pathlib.Path], slow_sync: pathlib.Path, folde
             ports = {name: running.enter_context(
                 leader_with(disks, program, slow_sync, folder / f"{len(rows)}-{number}"))
                 for number, (name, program) in enumerate(programs.items())}
+            for load, name in columns:  # the disk may stall after the end of other servers (freed_memory.py)
+                times_of(load, ports[name], seconds)
             for number in range(turns):
                 for load, name in columns if number % 2 else reversed(columns):
                     times[load, name] += times_of(load, ports[name], seconds)

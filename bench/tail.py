@@ -45,7 +45,9 @@ def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float, compac
         DISTURBED: [*paced, "--data", str(folder / "disturbed"),
                     "--state-bytes", str(compact_bytes // LOG_BYTES_PER_STATE_BYTE),
                     "--follower-pause", str(FOLLOWER_PAUSE * seconds)],
-        **{f"{writes.BARE}, {count} clients": [*writes.bare(binaries, folder, load(count)), "--turns", "yes"]
+        # Past the page cache, like Proa: the disk may stall when cached pages are freed (freed_memory.py).
+        **{f"{writes.BARE}, {count} clients":
+           [*writes.bare(binaries, folder, load(count)), "--turns", "yes", "--log", "recycled"]
            for count in BARE_CLIENTS},
     }, turns, seed=1)
     return ([table(COLUMNS, [cells(name, of) for name, of in rows.items()])],

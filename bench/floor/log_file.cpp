@@ -18,11 +18,16 @@ constexpr std::size_t kZerosAtOnce = 128U << 10U;
 constexpr std::size_t kZerosDueMax = 4U << 20U;
 constexpr std::size_t kZerosAhead = 192U << 10U;
 
-void fill_with_zeros(int fd) {
+/// Without `keeps_cache` each piece leaves the page cache at once: the disk of a virtual machine
+/// may stall after much memory is freed.
+void fill_with_zeros(int fd, bool keeps_cache) {
   const std::vector<std::byte> zeros(1U << 20U);
   for (std::size_t at = 0; at < kSegment; at += zeros.size()) {
     const ssize_t wrote = ::pwrite(fd, zeros.data(), zeros.size(), static_cast<off_t>(at));
     require(wrote == static_cast<ssize_t>(zeros.size()), "write zeros");
+    if (keeps_cache) continue;
+    require(::fdatasync(fd) == 0, "sync the zeros");
+    require(::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) == 0, "empty the page cache");
   }
   require(::fsync(fd) == 0, "sync the zeros");
 }
@@ -37,9 +42,8 @@ LogFile::LogFile(const std::string& path, Content content)
       content_(content) {
   require(fd_.get() >= 0, "create the log file");
   if (content == Content::empty) return;
-  if (!reserves()) fill_with_zeros(fd_.get());
+  if (!reserves()) fill_with_zeros(fd_.get(), content == Content::zeros);
   if (content == Content::zeros) return;
-  require(::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED) == 0, "empty the page cache");
   require(::fcntl(fd_.get(), F_SETFL, O_DIRECT) == 0, "use O_DIRECT");
   huge_pages_.reset(static_cast<std::byte*>(std::aligned_alloc(kHugePage, kSegment)));
   require(huge_pages_ != nullptr, "allocate memory");
