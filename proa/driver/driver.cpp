@@ -118,7 +118,7 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
                   state_metrics_.on_deadline();
                   step(core::DeadlineReached{});
                 }),
-      leave_by_(parts_.runtime, [this] { running() ? stop() : fail_committed(); }) {
+      leave_by_(parts_.runtime, [this] { on_leave_by(); }) {
   applier_.restored(std::max(parts_.applied, view_.snapshot.index));
   callers_.applied_up_to(applier_.applied());
 }

@@ -166,6 +166,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void hand_over();
   void on_hand_over_end(const core::Completion& completion);
   void leave_when_applied();
+  void on_leave_by();
   bool applied_before_sync() const;
   void warn_if_log_lags() const;
   void leave_if_due();

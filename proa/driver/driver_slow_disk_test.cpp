@@ -38,6 +38,23 @@ struct DriverBeforeItsSync : DriverOfAServer {
     runtime->loop().post([this] { driver->take_calls(); });
     settle();
   }
+  /// Both followers answer every request, but neither begins an election.
+  void follow_for(Duration time) {
+    for (const Instant end = scheduler.now() + time; scheduler.now() < end; commit(0)) {
+      for (const char* name : {"b", "c"}) {
+        const auto& control = transport->peers[name]->control;
+        if (control.empty()) continue;
+        const bool is_transfer = std::holds_alternative<TimeoutNowRequest>(control.front().request);
+        answer(name, Channel::control,
+               is_transfer ? Result<Reply>{fail(Errc::peer_unreachable, "closed")}
+                           : Reply{AppendEntriesReply{.term = {2}, .success = true}});
+      }
+    }
+  }
+  void shut_down() {
+    runtime->loop().post([this] { driver->shut_down(Promise<void>{runtime}); });
+    settle();
+  }
   LogIndex last_on_disk() const { return logs->open()->log.entries.last; }
 };
 
@@ -128,8 +145,7 @@ TEST_F(DriverBeforeItsSync, StoresNoWaitingSnapshotAfterAFailedWrite) {
 TEST_F(DriverBeforeItsSync, WritesWhatItHasAnsweredBeforeItStops) {
   commit();
   commit();
-  runtime->loop().post([this] { driver->shut_down(Promise<void>{runtime}); });
-  settle();
+  shut_down();
   receive_append({.term = {2}, .index = {4}}, {}, {3});
   settle();
   logger->is_enabled = true;
@@ -143,7 +159,40 @@ TEST_F(DriverBeforeItsSync, WritesThatAlsoIfItLeadsNoMore) {
   commit();
   receive_append({.term = {2}, .index = {4}}, {}, {3});
   settle();
-  runtime->loop().post([this] { driver->shut_down(Promise<void>{runtime}); });
+  shut_down();
+  run_until([this] { return listener->has_ended; });
+  EXPECT_EQ(last_on_disk(), LogIndex{4});
+}
+
+TEST_F(DriverBeforeItsSync, TakesNoMoreCommandsAfterAFailedTransferBeforeItStops) {
+  commit();
+  shut_down();
+  follow_for(kStall / 2);
+  ASSERT_EQ(listener->view.role, core::Role::leader);
+  EXPECT_EQ(inbox->push(Proposal{}), Inbox::Pushed::closed);
+}
+
+TEST_F(DriverBeforeItsSync, GivesItsDiskTimeOfItsOwnAfterASlowTransfer) {
+  const Duration election = Config{}.election_timeout;
+  runtime->block_lane_until(Lane::log, scheduler.now() + 3 * election + kStall);
+  commit();
+  commit();
+  shut_down();
+  run_until([this] { return listener->has_ended; });
+  EXPECT_EQ(last_on_disk(), LogIndex{4});
+}
+
+// The stop waits for that transfer instead of its own, and the server leads until the limit.
+TEST_F(DriverBeforeItsSync, WritesWhatItHasAnsweredAfterTheFailedTransferOfACaller) {
+  EXPECT_EQ(inbox->push(TransferCall{.promise = Promise<void>{runtime}}), Inbox::Pushed::wake_loop);
+  runtime->loop().post([this] { driver->take_calls(); });
+  settle();
+  shut_down();
+  follow_for(3 * Config{}.election_timeout - kStall / 2);
+  runtime->block_lane_until(Lane::log, scheduler.now() + kStall);
+  commit();
+  commit();
+  ASSERT_EQ(answered(), "ok3 ok4");
   run_until([this] { return listener->has_ended; });
   EXPECT_EQ(last_on_disk(), LogIndex{4});
 }

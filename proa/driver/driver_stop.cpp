@@ -39,11 +39,20 @@ void Driver::on_hand_over_end(const core::Completion& completion) {
   if (!is_under_way) leave_when_applied();
 }
 
-/// Callers that wait for committed entries still get their responses.
+/// Callers that wait for committed entries still get their responses. A server that still leads
+/// takes no more commands: under load its log would never have all that it has applied.
 void Driver::leave_when_applied() {
   if (leave_after_) return;
   leave_after_ = view_.commit_index;
+  if (core_.leads()) parts_.inbox->close();
+  if (applied_before_sync()) leave_by_.disarm();  // the log gets a time of its own
   leave_by_.arm(parts_.runtime->now() + hand_over_limit(parts_.config));
+}
+
+void Driver::on_leave_by() {
+  if (!running()) return fail_committed();
+  if (!leave_after_ && applied_before_sync()) return leave_when_applied();
+  stop();
 }
 
 /// An operator may recover the cluster from this server, so a stop waits for such entries.
