@@ -301,7 +301,7 @@ bool ClientConnection::add_to_batch(DataRequest request, ExpectedReply expected)
     if (!is_shared) allow_giving_back(reads_.back());
     return true;
   }
-  if (const auto needed = size_if_combined(request)) {
+  if (const auto needed = size_if_combined(request, expected.request_bytes)) {
     combine(std::move(request), *needed, route, std::move(expected));
     return true;
   }

@@ -88,7 +88,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
 
   // In client_writes.cpp.
   void add_write(const SharedBytes& entry, Route route, ExpectedReply expected);
-  std::optional<CombinedWrites::Size> size_if_combined(const DataRequest& request) const;
+  std::optional<CombinedWrites::Size> size_if_combined(const DataRequest& request,
+                                                       std::size_t bytes) const;
   /// Takes the arguments of request_.
   void combine(DataRequest&& request, CombinedWrites::Size needed, Route route,
                ExpectedReply expected);

@@ -26,13 +26,13 @@ void ClientConnection::add_write(const SharedBytes& entry, Route route, Expected
 /// Not with few writes: the leader counts entries to wait for the callers of a round, so their
 /// rounds would be smaller. Nor without a leader: then only the limit of Raft holds, which counts
 /// entries.
-std::optional<CombinedWrites::Size> ClientConnection::size_if_combined(
-    const DataRequest& request) const {
+std::optional<CombinedWrites::Size> ClientConnection::size_if_combined(const DataRequest& request,
+                                                                       std::size_t bytes) const {
   const bool is_in_pipeline = combined_.size() > 0 || unread_bytes() > 0;
   const OpenWrites& open = *session_.server->open_writes;
   const bool combines = is_in_pipeline && !open.lacks_leader() &&
                         open.writes() >= session_.server->options.open_writes_to_combine;
-  return combines ? CombinedWrites::size_of(request, request_->bytes) : std::nullopt;
+  return combines ? CombinedWrites::size_of(request, bytes) : std::nullopt;
 }
 
 void ClientConnection::combine(DataRequest&& request, CombinedWrites::Size needed, Route route,

@@ -54,6 +54,14 @@ TEST_F(WritesOfAPipeline, ShareAnEntryUpToTheLimits) {
                 ElementsAre(2, 1, 1));
 }
 
+TEST_F(WritesOfAPipeline, CountAllRequestsOfATransactionOfGets) {
+  const auto pipeline = [](std::size_t key_bytes) {
+    return "INCR n\r\nMULTI\r\nGET " + std::string(key_bytes, 'k') + "\r\nEXEC\r\nINCR n\r\n";
+  };
+  EXPECT_THAT(entries_of(pipeline(1)), ElementsAre(1, 2));
+  EXPECT_THAT(entries_of(pipeline(16'384)), ElementsAre(1, 1, 1));
+}
+
 TEST_F(WritesOfAPipeline, ShareAnEntryIfTheirRepliesAreShort) {
   EXPECT_THAT(entries_of("SET k 1\r\nSETEX k 9 1\r\nSETNX k 1\r\nDECRBY k 2\r\nAPPEND k 1\r\n"
                          "MSET a 1 b 2\r\nPEXPIRE k 9\r\nPERSIST k\r\nDEL a b\r\n"),
