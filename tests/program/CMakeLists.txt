@@ -28,6 +28,10 @@ if(TARGET proa)
                      $<TARGET_FILE:proa>)
     set_tests_properties(program.${suite} PROPERTIES TIMEOUT 300)
   endforeach()
+  add_test(NAME program.SlowDisk
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/slow_disk_test.py
+                   $<TARGET_FILE:proa> $<TARGET_FILE:slow_sync>)
+  set_tests_properties(program.SlowDisk PROPERTIES TIMEOUT 300)
   foreach(suite AlertRules Dashboard)
     add_test(NAME program.${suite}
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/alerts_test.py

@@ -1,0 +1,51 @@
+#!/usr/bin/env python3
+"""A leader whose disk is slower than those of its followers.
+
+    slow_disk_test.py PROGRAM SLOW_SYNC_LIBRARY [unittest arguments]
+"""
+
+import contextlib
+import json
+import os
+import sys
+import tempfile
+import time
+import unittest
+
+from servers import WAIT, Cluster, Process, RedisError
+
+PROGRAM = SLOW_SYNC = ""
+
+
+class SlowDisk(unittest.TestCase):
+    def test_the_leader_answers_a_write_before_its_own_sync(self) -> None:
+        directory = tempfile.TemporaryDirectory(prefix="proa-test-")
+        self.addCleanup(directory.cleanup)
+        cluster = Cluster(PROGRAM, directory.name, flags=["--heartbeat", "2s", "--election", "2s"])
+        self.addCleanup(cluster.close)
+        cluster.running["n1"] = Process(cluster.command("n1"), environment={
+            "LD_PRELOAD": SLOW_SYNC, "SLOW_SYNC_MS": "200",
+            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"})
+        cluster.start("n2")
+        cluster.start("n3")
+        for process in cluster.running.values():
+            process.wait_line("ready")
+
+        # On a busy machine the sync may end before `proa status` asks.
+        deadline = time.monotonic() + WAIT
+        while not self.applies_before_sync(cluster):
+            self.assertLess(time.monotonic(), deadline, "n1 has applied only what was on its disk")
+
+    @staticmethod
+    def applies_before_sync(cluster: Cluster) -> bool:
+        if cluster.wait_leader() != "n1":
+            cluster.change("leader", "transfer", "n1")
+        with contextlib.suppress(RedisError):
+            cluster.client("n1")("SET", "key", "value")
+        servers = json.loads(cluster.run("status", "--json").stdout)["servers"]
+        return any(one["durable_index"] < one["applied_index"] for one in servers if "role" in one)
+
+
+if __name__ == "__main__":
+    PROGRAM, SLOW_SYNC = sys.argv.pop(1), sys.argv.pop(1)
+    unittest.main(verbosity=2)
