@@ -178,9 +178,10 @@ def measure_disks(arguments: argparse.Namespace) -> tuple[list[str], list[tables
     slow_sync = arguments.binaries / "slow_sync.so"
     if not slow_sync.exists():
         return [NO_SLOW_DISKS], []
-    turns, seconds = (1, 0.1) if arguments.quick else (15, 1.5)
+    turns, seconds = (1, 0.1) if arguments.quick else (7, 4.0)
     with folder_for(arguments, "disks") as folder:
-        return [slow_disks.measure(builds_of(arguments), slow_sync, folder, turns, seconds)], []
+        return [f"Medians of {turns} turns:",
+                slow_disks.measure(builds_of(arguments), slow_sync, folder, turns, seconds)], []
 
 
 def measure_batches(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import itertools
 import pathlib
 from collections.abc import Iterator, Mapping
 
@@ -50,18 +51,16 @@ def measure(programs: Mapping[str, pathlib.Path], slow_sync: pathlib.Path, folde
             seconds: float) -> str:
     """`programs`: by the text that follows the load in the head of their columns."""
     columns = [(load, name) for load in LOADS for name in programs]
-    rows: list[tuple[str, ...]] = []
-    for disks in SETUPS:
-        # Stalls are rare, so the percentiles are those of all turns together.
-        times: dict[tuple[Load, str], list[float]] = {column: [] for column in columns}
-        with contextlib.ExitStack() as running:
-            ports = {name: running.enter_context(
-                leader_with(disks, program, slow_sync, folder / f"{len(rows)}-{number}"))
-                for number, (name, program) in enumerate(programs.items())}
-            for load, name in columns:  # the disk may stall after the end of other servers (freed_memory.py)
-                times_of(load, ports[name], seconds)
-            for number in range(turns):
-                for load, name in columns if number % 2 else reversed(columns):
-                    times[load, name] += times_of(load, ports[name], seconds)
-        rows.append((disks.name, *(cell([of_column]) for of_column in times.values())))
-    return table(("p50 / p99 in ms, by disks", *(load.name + name for load, name in columns)), rows)
+    times: dict[tuple[Disks, Load, str], list[list[float]]] = {
+        (disks, *column): [] for disks in SETUPS for column in columns}
+    # All clusters run side by side, so a busy minute of the host is the same for all rows.
+    with contextlib.ExitStack() as running:
+        ports = {(disks, name): running.enter_context(
+            leader_with(disks, programs[name], slow_sync, folder / str(number)))
+            for number, (disks, name) in enumerate(itertools.product(SETUPS, programs))}
+        for number in range(turns):
+            for disks, load, name in times if number % 2 else reversed(times):
+                times[disks, load, name].append(times_of(load, ports[disks, name], seconds))
+    return table(("p50 / p99 in ms, by disks", *(load.name + name for load, name in columns)),
+                 [(disks.name, *(cell(times[disks, load, name]) for load, name in columns))
+                  for disks in SETUPS])
