@@ -417,12 +417,11 @@ class FailingDisk(ProgramTest):
         leader = status["name"]
         client = cluster.client(leader)
         self.assertEqual(client("SET", "before", "1"), "OK")
+        self.wait_until_synced(cluster)  # or this write would be the one that fails
         failing = cluster.running[leader]
         failing.limit_file_size(4096)
         answers = self.outcomes(client, [("SET", f"key{number}", "x") for number in range(50)])
         self.assertEqual(len(answers), 50)  # every command is answered before the connection ends
-        for answer in answers:
-            self.assertNotEqual(answer, "OK")
         self.assertEqual(failing.wait_exit(), FAILED, failing.output())
         self.assertIn("error: ", failing.output())
         self.assertIn(str(cluster.member(leader).data), failing.output())
@@ -435,6 +434,9 @@ class FailingDisk(ProgramTest):
         back = cluster.client(leader)
         self.assertEqual(self.read_until_answered(back, "before"), "1")
         self.assertEqual(self.read_until_answered(back, "after"), "2")
+        for number, answer in enumerate(answers):
+            if answer == "OK":  # the followers have committed it before the leader saw its error
+                self.assertEqual(self.read_until_answered(back, f"key{number}"), "x")
 
     def test_a_failed_sync_stops_the_server_and_loses_no_acknowledged_write(self):
         cluster = self.cluster(size=1, flags=["--test-disk", "log-fails"])
@@ -453,6 +455,12 @@ class FailingDisk(ProgramTest):
         cluster.start("n1").wait_line("ready")
         value = self.read_until_answered(cluster.client("n1"), "key")
         self.assertIn(int(value), (len(replies) - 2, len(replies) - 1))
+
+    def wait_until_synced(self, cluster):
+        deadline = time.monotonic() + WAIT
+        while any(one["durable_index"] < one["last_index"]
+                  for one in json.loads(cluster.run("status", "--json").stdout)["servers"] if "role" in one):
+            self.assertLess(time.monotonic(), deadline)
 
     @staticmethod
     def outcomes(client, commands):

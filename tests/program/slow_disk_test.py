@@ -11,8 +11,9 @@ import sys
 import tempfile
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
-from servers import WAIT, Cluster, Process, RedisError
+from servers import WAIT, Client, Cluster, Process, RedisError
 
 PROGRAM = SLOW_SYNC = ""
 
@@ -31,7 +32,7 @@ class SlowDisk(unittest.TestCase):
         for process in cluster.running.values():
             process.wait_line("ready")
 
-        # On a busy machine the sync may end before `proa status` asks.
+        # On a busy machine the leader may change, or the followers may be as slow.
         deadline = time.monotonic() + WAIT
         while not self.applies_before_sync(cluster):
             self.assertLess(time.monotonic(), deadline, "n1 has applied only what was on its disk")
@@ -40,9 +41,12 @@ class SlowDisk(unittest.TestCase):
     def applies_before_sync(cluster: Cluster) -> bool:
         if cluster.wait_leader() != "n1":
             cluster.change("leader", "transfer", "n1")
-        with contextlib.suppress(RedisError):
-            cluster.client("n1")("SET", "key", "value")
-        servers = json.loads(cluster.run("status", "--json").stdout)["servers"]
+        with contextlib.closing(Client(cluster.member("n1").clients)) as client, ThreadPoolExecutor() as pool:
+            status = pool.submit(cluster.run, "status", "--json")
+            while not status.done():
+                with contextlib.suppress(RedisError):
+                    client("SET", "key", "value")
+        servers = json.loads(status.result().stdout or "{}").get("servers", [])
         return any(one["durable_index"] < one["applied_index"] for one in servers if "role" in one)
 
 
