@@ -149,8 +149,8 @@ class ServeCommand {
       end(report(
           Exit::failed,
           "the server did not stop within --stop-timeout " + to_string(settings_.stop_limit),
-          "a majority has stored its acknowledged writes, but this disk may lack some; its log may "
-          "name a slow disk or a large snapshot"));
+          "a majority has stored the acknowledged writes; with three voters or more, this disk may "
+          "lack some. The messages of the server may name a slow disk or a large snapshot"));
     });
     process_.stop(settings_.stop_limit / 2,
                   [this, context = context_] { post(*context, [this] { end(exit_); }); });

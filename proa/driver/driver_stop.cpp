@@ -8,7 +8,8 @@ namespace proa::driver {
 namespace {
 
 /// A leader that leaves has three election timeouts to hand over and to apply what is committed. A
-/// transfer takes up to two. Then the tasks that run have three more to end.
+/// transfer takes up to two. A log that lacks applied entries then has three more, and so have the
+/// tasks that run at the stop.
 Duration hand_over_limit(const Config& config) { return multiplied(config.election_timeout, 3); }
 
 /// Followers send commands to a former leader until they hear of the next term. A refusal lets them

@@ -31,7 +31,7 @@ class Inbox {
     taken,      ///< the loop will take it
     wake_loop,  ///< the caller must wake the loop
     full,       ///< refused: the limit of its kind is reached
-    closed      ///< refused: the node has stopped
+    closed      ///< refused: the node stops
   };
 
   explicit Inbox(InboxLimits limits) : limits_(limits) {}

@@ -172,10 +172,11 @@ class Raft {
   [[nodiscard]] Subscription observe_all(Fn<void(const AnyEvent&)> callback);
 
   /// Leaves the cluster. A leader first tries to transfer its leadership, for at most three
-  /// election timeouts; with forwarding it then answers followers for 100 ms. The log gets up to
-  /// three more for applied commands that it lacks (Config::apply_before_sync). Completes after
-  /// every open future, once the lanes are idle: until then they use the stores. A disk or a state
-  /// machine that hangs delays this future, and those of queries that are on the fsm lane already.
+  /// election timeouts; with forwarding it then answers followers for 100 ms. After a failed
+  /// transfer it refuses new calls. The log gets up to three more timeouts for applied commands
+  /// that it lacks (Config::apply_before_sync). Completes after every open future, once the lanes
+  /// are idle: until then they use the stores. A disk or a state machine that hangs delays this
+  /// future, and those of queries that are on the fsm lane already.
   Future<void> shutdown();
   /// Completes with the reason when the node stops by itself, usually a disk error. Errors:
   /// shutdown, if it was shut down, also by Config::shutdown_on_remove.
