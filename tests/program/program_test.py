@@ -438,6 +438,17 @@ class FailingDisk(ProgramTest):
             if answer == "OK":  # the followers have committed it before the leader saw its error
                 self.assertEqual(self.read_until_answered(back, f"key{number}"), "x")
 
+    def test_a_failed_write_is_not_acknowledged_if_the_majority_needs_that_disk(self):
+        cluster = self.cluster(size=2)
+        cluster.start_all()
+        leader = cluster.wait_leader()
+        client = cluster.client(leader)
+        self.write_until_acknowledged(client, "before", "1")
+        cluster.running[leader].limit_file_size(4096)
+        answers = self.outcomes(client, [("SET", f"key{number}", "x") for number in range(50)])
+        self.assertEqual(len(answers), 50)
+        self.assertNotIn("OK", answers)
+
     def test_a_failed_sync_stops_the_server_and_loses_no_acknowledged_write(self):
         cluster = self.cluster(size=1, flags=["--test-disk", "log-fails"])
         cluster.start_all()
