@@ -316,8 +316,11 @@ void Driver::report(const core::Incident& incident) {
   forwarders_->calls.fail_answered(why);
 }
 
+/// A server that leaves applies later commits only once its log has them, so its stop stays due.
 void Driver::apply_next() {
-  applier_.start_next(forwarders_ ? forwarders_->commands.apply_max() : LogIndex{UINT64_MAX});
+  LogIndex most = forwarders_ ? forwarders_->commands.apply_max() : LogIndex{UINT64_MAX};
+  if (leave_after_) most = std::min(most, std::max(*leave_after_, core_.durable_index()));
+  applier_.start_next(most);
 }
 
 void Driver::append(const std::vector<core::Appended>& appended) {

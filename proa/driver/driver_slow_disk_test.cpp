@@ -197,6 +197,29 @@ TEST_F(DriverBeforeItsSync, WritesWhatItHasAnsweredAfterTheFailedTransferOfACall
   EXPECT_EQ(last_on_disk(), LogIndex{4});
 }
 
+// The transfer waits for the commit in vain. The last turn before the stop commits the command.
+TEST_F(DriverBeforeItsSync, AnswersNothingBeforeItsSyncOnceItsStopIsDue) {
+  const Duration election = Config{}.election_timeout;
+  runtime->block_lane_until(Lane::log, scheduler.now() + election + kStall);
+  propose();
+  settle();
+  runtime->loop().post([this, election] {
+    driver->shut_down(Promise<void>{runtime});
+    runtime->start_timer(runtime->now() + election, [this] { accept_append("c"); });
+  });
+  logger->is_enabled = true;
+  for (; transport->peers.contains("b"); settle()) {  // until the stop
+    if (!transport->peers["b"]->append.empty()) accept_append("b");
+    if (transport->peers["b"]->control.empty()) continue;
+    answer("b", Channel::control, AppendEntriesReply{.term = {2}, .success = true});
+  }
+  run_until([this] { return listener->has_ended; });
+  settle();
+  EXPECT_EQ(listener->view.commit_index, LogIndex{3});
+  EXPECT_EQ(answered(), "shutdown?");
+  EXPECT_EQ(logger->lines, std::vector<std::string>{});
+}
+
 TEST_F(DriverBeforeItsSync, WarnsIfItStopsBeforeItsDiskHasWhatItHasAnswered) {
   commit();
   logger->is_enabled = true;
