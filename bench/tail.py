@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import pathlib
+import statistics
 
 import writes
 from tables import Bar, table
 from turns import Row, quantile, summary, take_turns
 
-COLUMNS = ("Load", "Commits/s", "p50 µs", "p99 µs", "p99.9 µs", "p99.9 / p50", "Time that the host took")
+COLUMNS = ("Load", "Commits/s", "p50 µs", "p99 µs", "p99.9 µs", "p99.9 / p50", "That of the median turn",
+           "Time that the host took")
 CLIENTS = 256  # whose rate is the full load
 SHARE = 0.7  # of that rate
 QUIET, DISTURBED = "fixed rate", "with snapshots and a slow follower"
-BARE_CLIENTS = (64, CLIENTS)  # the rounds at the fixed rate are smaller than those of the full load
 LOG_BYTES_PER_STATE_BYTE = 4  # as `proa serve` takes its snapshots
 FOLLOWER_PAUSE = 0.05  # of each turn
 
@@ -25,7 +26,8 @@ def cells(name: str, rows: list[Row]) -> tuple[str, ...]:
     whole = summary(rows)
     return (name, f"{whole['commits_per_second']:,.0f}",
             *(f"{quantile(rows, permille):,.0f}" for permille in (500, 990, 999)),
-            f"{spread(rows):.1f}", f"{whole['stolen']:.2f}")
+            f"{spread(rows):.1f}", f"{statistics.median(spread([row]) for row in rows):.1f}",
+            f"{whole['stolen']:.2f}")
 
 
 def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float, compact_bytes: int,
@@ -46,9 +48,9 @@ def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float, compac
                     "--state-bytes", str(compact_bytes // LOG_BYTES_PER_STATE_BYTE),
                     "--follower-pause", str(FOLLOWER_PAUSE * seconds)],
         # Past the page cache, like Proa: the disk may stall when cached pages are freed (freed_memory.py).
-        **{f"{writes.BARE}, {count} clients":
-           [*writes.bare(binaries, folder, load(count)), "--turns", "yes", "--log", "recycled"]
-           for count in BARE_CLIENTS},
+        f"{writes.BARE}, {QUIET}":
+            [*writes.bare(binaries, folder, load(rate)), "--turns", "yes", "--paced", "yes",
+             "--log", "recycled"],
     }, turns, seed=1)
     return ([table(COLUMNS, [cells(name, of) for name, of in rows.items()])],
             [Bar(f"{DISTURBED}: p99.9 / p50", 5, spread(rows[DISTURBED]) if compact_bytes else None,

@@ -31,6 +31,7 @@ constexpr const char* kUsage =
     "                  prepared: also zeros for the next segment; new: to reserved space;\n"
     "                  ahead: to reserved space, with zeros after a write that reaches new blocks\n"
     "  --wire raft     encode and decode requests of hashicorp/raft, and compute checksums\n"
+    "  --paced yes     --commands are commands a second; the time of each begins when it is due\n"
     "  --turns yes     after each run, print a line of JSON and wait for a byte of input\n"
     "  --json FILE     the same figures for programs\n";
 
@@ -90,6 +91,8 @@ Options options_of(std::span<char*> arguments) {
       options.load.log = log_of(value);
     } else if (name == "--wire" && value == "raft") {
       options.load.encodes = true;
+    } else if (name == "--paced" && value == "yes") {
+      options.load.is_paced = true;
     } else if (name == "--turns" && value == "yes") {
       options.takes_turns = true;
     } else if (name == "--json") {

@@ -38,14 +38,15 @@ struct Load {
   std::size_t rounds = 2000;
   Nanoseconds at_least = {};  ///< more rounds follow until a run has lasted so long
   LogFile::Content log = LogFile::Content::zeros;
-  bool encodes = false;  ///< rounds are requests, see requests.hpp
+  bool encodes = false;   ///< rounds are requests, see requests.hpp
+  bool is_paced = false;  ///< `commands` become due each second, and a round takes those that are
 };
 
 /// The results for one number of commands per round.
 struct RoundResult {
   std::size_t commands = 0;
   std::size_t commits = 0;
-  Spread round = {};
+  Spread round = {};              ///< if paced, the time of a command since it was due
   double commits_per_second = 0;  ///< upper bound: commands / p50
   double reached_per_second = 0;  ///< with the slow rounds
   double leader_switches = 0;     ///< voluntary, per round

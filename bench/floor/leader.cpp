@@ -5,12 +5,15 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <thread>
 
 #include "bench/floor/cluster.hpp"
 #include "bench/floor/requests.hpp"
 
 namespace proa::bench {
 namespace {
+
+constexpr std::size_t kPacedRoundBytesMax = 3U << 20U;  // as in Proa
 
 struct Follower {
   pid_t process = 0;
@@ -38,6 +41,8 @@ class Leader {
   bool push(Follower& follower);
   void take_acknowledgements();
   Nanoseconds run_round(std::size_t commands);
+  std::vector<Nanoseconds> run_rounds(std::size_t commands);
+  std::vector<Nanoseconds> run_paced(std::size_t per_second, Nanoseconds lasts);
   bool a_follower_has(std::uint64_t round) const {
     return std::any_of(followers_.begin(), followers_.end(),
                        [round](const Follower& f) { return f.acknowledged >= round; });
@@ -140,6 +145,34 @@ Nanoseconds Leader::run_round(std::size_t commands) {
   return now() - begun;
 }
 
+/// Returns the time of each round.
+std::vector<Nanoseconds> Leader::run_rounds(std::size_t commands) {
+  std::vector<Nanoseconds> durations;
+  const Nanoseconds begun = now();
+  while (durations.size() < load_.rounds || now() < begun + load_.at_least)
+    durations.push_back(run_round(commands));
+  return durations;
+}
+
+/// Returns the time of each command since it was due, so a stall counts for all that it delays.
+std::vector<Nanoseconds> Leader::run_paced(std::size_t per_second, Nanoseconds lasts) {
+  if (per_second == 0) die("--paced needs at least one command a second");
+  const Nanoseconds period =
+      std::max(Nanoseconds{1}, Nanoseconds{1'000'000'000 / static_cast<std::int64_t>(per_second)});
+  const std::size_t round_max = kPacedRoundBytesMax / (load_.command_bytes + 1) + 1;
+  std::vector<Nanoseconds> durations(static_cast<std::size_t>(lasts / period) + 1);
+  Nanoseconds due = now();
+  for (std::size_t done = 0; done < durations.size();) {
+    std::this_thread::sleep_for(due - now());
+    const auto waiting = static_cast<std::size_t>((now() - due) / period) + 1;
+    const std::size_t end = std::min(done + std::min(waiting, round_max), durations.size());
+    run_round(end - done);
+    for (const Nanoseconds committed = now(); done < end; due += period)
+      durations[done++] = committed - due;
+  }
+  return durations;
+}
+
 /// The resources of the leader and the followers, after all earlier rounds are durable.
 std::array<Usage, kFollowers + 1> Leader::usages() {
   for (Follower& follower : followers_)
@@ -162,23 +195,25 @@ std::array<Usage, kFollowers + 1> Leader::usages() {
 }
 
 RoundResult Leader::measure(std::size_t commands) {
-  for (std::size_t warm_up = 0; warm_up < load_.rounds / 10; ++warm_up)
+  if (load_.is_paced) run_paced(commands, load_.at_least / 5);
+  for (std::size_t warm_up = 0; !load_.is_paced && warm_up < load_.rounds / 10; ++warm_up)
     run_round(commands);
   const auto before = usages();
-  std::vector<Nanoseconds> durations;
+  const std::uint64_t rounds_before = round_;
   const Nanoseconds begun = now();
-  while (durations.size() < load_.rounds || now() < begun + load_.at_least)
-    durations.push_back(run_round(commands));
+  std::vector<Nanoseconds> durations =
+      load_.is_paced ? run_paced(commands, load_.at_least) : run_rounds(commands);
   const std::chrono::duration<double> took = now() - begun;
-  const std::size_t rounds = durations.size();
+  const std::size_t rounds = round_ - rounds_before;
+  const std::size_t commits = load_.is_paced ? durations.size() : commands * rounds;
   const auto after = usages();
 
   const auto per_round = [rounds](std::int64_t value) {
     return static_cast<double>(value) / static_cast<double>(rounds);
   };
   RoundResult result{
-      .commands = commands, .commits = commands * rounds, .round = spread_of(std::move(durations))};
-  result.commits_per_second = static_cast<double>(commands) * 1e6 / result.round.p50_us;
+      .commands = commits / rounds, .commits = commits, .round = spread_of(std::move(durations))};
+  result.commits_per_second = static_cast<double>(result.commands) * 1e6 / result.round.p50_us;
   result.reached_per_second = static_cast<double>(result.commits) / took.count();
   double cpu_us = 0;
   for (std::size_t process = 0; process < after.size(); ++process) {
@@ -191,7 +226,7 @@ RoundResult Leader::measure(std::size_t commands) {
     cpu_us += per_round(used.cpu_ns) / 1000.0;
     if (process == 0) result.leader_cpu_us = cpu_us;
   }
-  result.cpu_us_per_command = cpu_us / static_cast<double>(commands);
+  result.cpu_us_per_command = cpu_us / per_round(static_cast<std::int64_t>(commits));
   return result;
 }
 
