@@ -156,7 +156,7 @@ std::vector<Nanoseconds> Leader::run_rounds(std::size_t commands) {
 
 /// Returns the time of each command since it was due, so a stall counts for all that it delays.
 std::vector<Nanoseconds> Leader::run_paced(std::size_t per_second, Nanoseconds lasts) {
-  if (per_second == 0) die("--paced needs at least one command a second");
+  if (per_second == 0 || lasts <= Nanoseconds{}) die("--paced needs a rate and --at-least");
   const Nanoseconds period =
       std::max(Nanoseconds{1}, Nanoseconds{1'000'000'000 / static_cast<std::int64_t>(per_second)});
   const std::size_t round_max = kPacedRoundBytesMax / (load_.command_bytes + 1) + 1;

@@ -197,7 +197,7 @@ TEST_F(DriverBeforeItsSync, WritesWhatItHasAnsweredAfterTheFailedTransferOfACall
   EXPECT_EQ(last_on_disk(), LogIndex{4});
 }
 
-// The transfer waits for the commit in vain. The last turn before the stop commits the command.
+// The transfer times out, because c is late. Its reply arrives in the turn before the stop.
 TEST_F(DriverBeforeItsSync, AnswersNothingBeforeItsSyncOnceItsStopIsDue) {
   const Duration election = Config{}.election_timeout;
   runtime->block_lane_until(Lane::log, scheduler.now() + election + kStall);
@@ -208,10 +208,12 @@ TEST_F(DriverBeforeItsSync, AnswersNothingBeforeItsSyncOnceItsStopIsDue) {
     runtime->start_timer(runtime->now() + election, [this] { accept_append("c"); });
   });
   logger->is_enabled = true;
-  for (; transport->peers.contains("b"); settle()) {  // until the stop
+  for (const Instant limit = scheduler.now() + 2 * election; transport->peers.contains("b");) {
+    ASSERT_LT(scheduler.now(), limit) << "the server does not stop";
     if (!transport->peers["b"]->append.empty()) accept_append("b");
-    if (transport->peers["b"]->control.empty()) continue;
-    answer("b", Channel::control, AppendEntriesReply{.term = {2}, .success = true});
+    if (!transport->peers["b"]->control.empty())
+      answer("b", Channel::control, AppendEntriesReply{.term = {2}, .success = true});
+    settle();
   }
   run_until([this] { return listener->has_ended; });
   settle();
