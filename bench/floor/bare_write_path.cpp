@@ -31,7 +31,8 @@ constexpr const char* kUsage =
     "                  prepared: also zeros for the next segment; new: to reserved space;\n"
     "                  ahead: to reserved space, with zeros after a write that reaches new blocks\n"
     "  --wire raft     encode and decode requests of hashicorp/raft, and compute checksums\n"
-    "  --paced yes     --commands are commands a second; the time of each begins when it is due\n"
+    "  --paced yes     --commands are commands a second, for the time of --at-least;\n"
+    "                  the time of each command begins when it is due\n"
     "  --turns yes     after each run, print a line of JSON and wait for a byte of input\n"
     "  --json FILE     the same figures for programs\n";
 

@@ -43,6 +43,7 @@ class Leader {
   Nanoseconds run_round(std::size_t commands);
   std::vector<Nanoseconds> run_rounds(std::size_t commands);
   std::vector<Nanoseconds> run_paced(std::size_t per_second, Nanoseconds lasts);
+  void warm_up(std::size_t commands);
   bool a_follower_has(std::uint64_t round) const {
     return std::any_of(followers_.begin(), followers_.end(),
                        [round](const Follower& f) { return f.acknowledged >= round; });
@@ -194,10 +195,17 @@ std::array<Usage, kFollowers + 1> Leader::usages() {
   return all;
 }
 
-RoundResult Leader::measure(std::size_t commands) {
-  if (load_.is_paced) run_paced(commands, load_.at_least / 5);
-  for (std::size_t warm_up = 0; !load_.is_paced && warm_up < load_.rounds / 10; ++warm_up)
+void Leader::warm_up(std::size_t commands) {
+  if (load_.is_paced) {
+    run_paced(commands, load_.at_least / 5);
+    return;
+  }
+  for (std::size_t round = 0; round < load_.rounds / 10; ++round)
     run_round(commands);
+}
+
+RoundResult Leader::measure(std::size_t commands) {
+  warm_up(commands);
   const auto before = usages();
   const std::uint64_t rounds_before = round_;
   const Nanoseconds begun = now();
