@@ -226,14 +226,8 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
 
   Result<void> write(ByteView bytes) override {
     PROA_ASSERT(state_ != nullptr);
-    crc_ = crc64(bytes, crc_);
-    while (!bytes.empty()) {
-      const ByteView piece = bytes.first(std::min(bytes.size(), write_bytes_ - buffer_.size()));
-      buffer_.insert(buffer_.end(), piece.begin(), piece.end());
-      bytes = bytes.subspan(piece.size());
-      if (buffer_.size() == write_bytes_) PROA_TRY(flush());
-    }
-    return {};
+    if (written_) written_ = append(bytes);
+    return written_;
   }
 
   Result<void> close() override {
@@ -264,6 +258,17 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
   const std::string& id() const override { return file_.meta.id; }
 
  private:
+  Result<void> append(ByteView bytes) {
+    crc_ = crc64(bytes, crc_);
+    while (!bytes.empty()) {
+      const ByteView piece = bytes.first(std::min(bytes.size(), write_bytes_ - buffer_.size()));
+      buffer_.insert(buffer_.end(), piece.begin(), piece.end());
+      bytes = bytes.subspan(piece.size());
+      if (buffer_.size() == write_bytes_) PROA_TRY(flush());
+    }
+    return {};
+  }
+
   Result<void> flush() {
     PROA_TRY(state_->write_at(file_.meta.size, ByteView{buffer_}));
     file_.meta.size += buffer_.size();
@@ -283,6 +288,7 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
   }
 
   Result<void> make_ready() {
+    PROA_TRY(written_);
     PROA_TRY(flush());
     PROA_TRY(state_->sync());
     state_.reset();
@@ -299,6 +305,7 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
   std::vector<std::byte> buffer_;
   std::uint64_t crc_ = 0;
   std::uint64_t synced_ = 0;
+  Result<void> written_ = {};  ///< the first error: the state may lack bytes after it
   bool ended_ = false;
   bool keeps_old_ = false;
 };

@@ -36,5 +36,29 @@ TEST(SnapshotWrites, AreSmallForANewStateAndLargeForACopy) {
   EXPECT_THAT(kibibytes_of_writes({.size = kStateBytes}), ElementsAre(1024, 1));
 }
 
+// The state would lack bytes, and the close would remove the only intact snapshot for it.
+TEST(SnapshotWrites, AfterAFailedOneTheSnapshotIsNotStored) {
+  using Kind = testing::DiskFault::Kind;
+  for (const Kind kind : {Kind::io_error, Kind::sync_error}) {
+    const auto disk = std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1);
+    FileSnapshotStore store{std::make_shared<testing::SimFileSystem>(disk), "/data", {.retain = 1}};
+    ASSERT_TRUE(store.open());
+    const auto old = store.create({}).value();
+    ASSERT_TRUE(old->close());
+    const auto sink = store.create({}).value();
+    disk->fail_after(1, kind);
+    const Result<void> first =
+        sink->write(view_of(std::string(FileSnapshotStore::kSyncBytes, 'x')));
+    ASSERT_FALSE(first);
+
+    EXPECT_FALSE(sink->write(view_of("more")));
+    const Result<void> closed = sink->close();
+    EXPECT_TRUE(store.open(old->id()));
+    ASSERT_FALSE(closed);
+    EXPECT_EQ(closed.error().detail, first.error().detail);
+    EXPECT_EQ(closed.error().outcome, Outcome::not_executed);
+  }
+}
+
 }  // namespace
 }  // namespace proa
