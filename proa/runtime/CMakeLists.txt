@@ -13,12 +13,12 @@ proa_library(runtime
   HEADERS asio.hpp asio_runtime.hpp certificates.hpp disk_storage.hpp open.hpp posix_file_system.hpp
           queued_logger.hpp runtime_options.hpp spdlog_logger.hpp tcp.hpp tcp_transport.hpp tls.hpp
   SOURCES asio_runtime.cpp clock.cpp direct_writer.cpp disk_storage.cpp
-          embedded_runtime.cpp host_resolver.cpp lane_pool.cpp loop_runtime.cpp loop_takeover.cpp
+          embedded_runtime.cpp host_resolver.cpp huge_pages.cpp lane_pool.cpp loop_runtime.cpp loop_takeover.cpp
           open.cpp os_thread.cpp posix_file.cpp posix_file_system.cpp queued_logger.cpp socket_events.cpp
           spdlog_logger.cpp system_error.cpp tcp.cpp tcp_dialing.cpp tcp_listener.cpp tcp_stream.cpp
           tcp_transport.cpp timer_heap.cpp tls_files.cpp turn.cpp vanished_peers.cpp watchdog.cpp
           ${tls}
-  TESTS   accept_test.cpp asio_runtime_test.cpp blocked_server_test.cpp host_names_test.cpp lane_pool_test.cpp
+  TESTS   accept_test.cpp asio_runtime_test.cpp blocked_server_test.cpp host_names_test.cpp huge_pages_test.cpp lane_pool_test.cpp
           loop_takeover_test.cpp moved_name_test.cpp net_over_tcp_test.cpp open_test.cpp os_thread_test.cpp posix_file_system_test.cpp
           queued_logger_test.cpp socket_events_test.cpp spdlog_logger_test.cpp streams_test.cpp tcp_test.cpp three_servers_test.cpp timer_heap_test.cpp
           byte_pipe_threads_test.cpp foreign_snapshot_files_test.cpp post_queue_test.cpp removed_files_test.cpp

@@ -1,14 +1,13 @@
 #include "proa/runtime/detail/direct_writer.hpp"
 
 #include <fcntl.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cerrno>
 #include <cstring>
-#include <new>
 #include <string>
 
 namespace proa::detail {
@@ -70,29 +69,33 @@ std::optional<int> DirectWriter::write(const UniqueFd& file, std::uint64_t offse
     (void)::posix_fadvise(file.get(), static_cast<off_t>(offset), 0, POSIX_FADV_DONTNEED);
   }
   if (impossible_) return std::nullopt;
-  std::size_t left = bytes;
-  const bool needs_copy = !is_aligned(pieces);
-  if (needs_copy) make_buffer(std::min(left, kBufferBytesMax));
-  Copier copier(pieces);
-  while (left > 0) {
-    ByteView part = pieces.front();
-    if (needs_copy) part = copier.fill(buffer_.first(std::min(left, buffer_.size())));
-    const int failed = write_all(fd_.get(), offset, part);
-    if (failed == EINVAL) {
-      impossible_ = true;
-      return std::nullopt;
+  const int failed = is_aligned(pieces) ? write_all(fd_.get(), offset, pieces.front())
+                                        : copy_and_write(offset, pieces, bytes);
+  if (failed != EINVAL) return failed;
+  impossible_ = true;
+  return std::nullopt;
+}
+
+/// Returns 0 or the errno.
+int DirectWriter::copy_and_write(std::uint64_t offset, std::span<const ByteView> pieces,
+                                 std::size_t bytes) {
+  const auto write_through = [&](std::span<std::byte> buffer) {
+    Copier copier(pieces);
+    for (std::size_t at = 0; at < bytes; at += buffer.size()) {
+      const ByteView part = copier.fill(buffer.first(std::min(bytes - at, buffer.size())));
+      if (const int failed = write_all(fd_.get(), offset + at, part); failed != 0) return failed;
     }
-    if (failed != 0) return failed;
-    offset += part.size();
-    left -= part.size();
-  }
-  return 0;
+    return 0;
+  };
+  if (!huge_pages_ && bytes > kScatteredMax) huge_pages_.emplace(*pool_);
+  if (huge_pages_) return huge_pages_->with_page(write_through);
+  alignas(kBlockBytes) std::array<std::byte, kScatteredMax> buffer;
+  return write_through(buffer);
 }
 
 void DirectWriter::release() {
   fd_ = UniqueFd{};
-  mapping_.reset();
-  buffer_ = {};
+  huge_pages_.reset();
 }
 
 /// Opens the same file again, even if it was renamed.
@@ -102,22 +105,5 @@ bool DirectWriter::open(const UniqueFd& file) {
   impossible_ = !fd_.valid();
   return fd_.valid();
 }
-
-/// Not from the allocator: its memory may have scattered pages already, and MADV_HUGEPAGE would
-/// stay on that memory when the program uses it for something else.
-void DirectWriter::make_buffer(std::size_t bytes) {
-  if (bytes <= buffer_.size()) return;
-  void* start =
-      ::mmap(nullptr, kMappingBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  if (start == MAP_FAILED) throw std::bad_alloc{};
-  mapping_.reset(start);
-  std::size_t room = kMappingBytes;
-  std::align(kBufferBytesMax, kBufferBytesMax, start, room);
-  const bool is_huge = bytes > kScatteredMax;
-  buffer_ = {static_cast<std::byte*>(start), is_huge ? kBufferBytesMax : kScatteredMax};
-  ::madvise(start, kBufferBytesMax, is_huge ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);  // only advice
-}
-
-void DirectWriter::Unmap::operator()(void* mapping) const { ::munmap(mapping, kMappingBytes); }
 
 }  // namespace proa::detail

@@ -20,6 +20,7 @@
 #include <tuple>
 #include <utility>
 
+#include "proa/runtime/detail/huge_pages.hpp"
 #include "proa/runtime/detail/posix_file.hpp"
 #include "proa/runtime/detail/system_error.hpp"
 
@@ -173,10 +174,12 @@ std::size_t physical_block_bytes(const std::string& path) {
 
 }  // namespace
 
+PosixFileSystem::PosixFileSystem() : huge_pages_(std::make_shared<detail::HugePagePool>()) {}
+
 Result<std::unique_ptr<File>> PosixFileSystem::open(const std::string& path, OpenMode mode) {
   UniqueFd fd = open_fd(path, flags_of(mode));
   if (!fd.valid()) return file_failure(verb_of(mode), path, errno);
-  return std::make_unique<detail::PosixFile>(std::move(fd), path);
+  return std::make_unique<detail::PosixFile>(std::move(fd), path, huge_pages_);
 }
 
 Result<bool> PosixFileSystem::exists(const std::string& path) {

@@ -8,11 +8,21 @@
 
 namespace proa {
 
+namespace detail {
+class HugePagePool;
+}
+
 /// The files of this machine. Directories get mode 0700 and files 0600, because a log holds the
-/// data of clients. Errors name the operation, the path, the system's reason and a remedy. Threads:
+/// data of clients. Errors name the operation, the path, the system's reason and a remedy. The
+/// files that one object opens share their buffers for large writes, and may outlive it. Threads:
 /// any.
 class PosixFileSystem : public FileSystem {
  public:
+  PosixFileSystem();
+  /// A copy shares the buffers. A move copies too, so the source stays usable.
+  PosixFileSystem(const PosixFileSystem&) = default;
+  PosixFileSystem& operator=(const PosixFileSystem&) = default;
+
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override;
   Result<bool> exists(const std::string& path) override;
   /// Also syncs the parents of the directories it created.
@@ -29,6 +39,9 @@ class PosixFileSystem : public FileSystem {
   std::uint64_t capacity(const std::string& path) override;
   std::uint64_t free_bytes(const std::string& path) override;
   bool is_link(const std::string& path) override;
+
+ private:
+  std::shared_ptr<detail::HugePagePool> huge_pages_;
 };
 
 }  // namespace proa

@@ -165,26 +165,6 @@ TEST_F(PosixFiles, WholeBlocksOfMoreThanOneBufferArriveInOrder) {
   EXPECT_EQ(content_of("a"), text);
 }
 
-/// The mappings of this process for which the kernel was asked to use huge pages.
-std::size_t huge_mappings() {
-  std::ifstream mappings{"/proc/self/smaps"};
-  std::size_t count = 0;
-  for (std::string line; std::getline(mappings, line);) {
-    if (line.starts_with("VmFlags:") && line.find(" hg") != std::string::npos) ++count;
-  }
-  return count;
-}
-
-// With that advice, a few bytes that the program allocates would take a whole huge page.
-TEST_F(PosixFiles, LeaveNoAdviceForHugePagesOnTheMemoryOfTheAllocator) {
-  const std::size_t before = huge_mappings();
-  // Once glibc has freed 8 MiB, it keeps smaller blocks for later.
-  for (const char* const name : {"a", "b"}) {
-    ASSERT_TRUE(create(name)->write_at(0, view_of(std::string(std::size_t{8} << 20, 'x'))));
-    EXPECT_EQ(huge_mappings(), before) << name;
-  }
-}
-
 TEST_F(PosixFiles, AlignedMemoryIsWrittenFromWhereItIs) {
   alignas(4096) std::array<char, 4 * 4096> blocks = {};
   for (std::size_t at = 0; at < blocks.size(); ++at)

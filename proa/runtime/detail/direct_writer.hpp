@@ -5,8 +5,10 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "proa/base/bytes.hpp"
+#include "proa/runtime/detail/huge_pages.hpp"
 #include "proa/runtime/detail/unique_fd.hpp"
 
 namespace proa::detail {
@@ -17,6 +19,8 @@ class DirectWriter {
  public:
   /// Most file systems accept blocks of this size with O_DIRECT.
   static constexpr std::size_t kBlockBytes = 4096;
+
+  explicit DirectWriter(std::shared_ptr<HugePagePool> pool) : pool_(std::move(pool)) {}
 
   static bool fits(std::uint64_t offset, std::size_t bytes) {
     return bytes > 0 && offset % kBlockBytes == 0 && bytes % kBlockBytes == 0;
@@ -29,23 +33,17 @@ class DirectWriter {
   void release();  ///< frees memory and descriptor until the next write
 
  private:
-  /// The buffer of larger writes is one huge page: virtual disks take adjacent memory faster than
-  /// scattered pages.
-  static constexpr std::size_t kBufferBytesMax = std::size_t{2} << 20;
+  /// Once a write was larger, the buffer is a huge page: virtual disks take adjacent memory faster
+  /// than scattered pages.
   static constexpr std::size_t kScatteredMax = std::size_t{16} << 10;
-  /// Twice the buffer, so that a huge page fits at any address. Untouched pages take no memory.
-  static constexpr std::size_t kMappingBytes = 2 * kBufferBytesMax;
-  struct Unmap {
-    void operator()(void* mapping) const;
-  };
 
   bool open(const UniqueFd& file);
-  void make_buffer(std::size_t bytes);
+  int copy_and_write(std::uint64_t offset, std::span<const ByteView> pieces, std::size_t bytes);
 
   UniqueFd fd_;
   bool impossible_ = false;
-  std::unique_ptr<void, Unmap> mapping_;
-  std::span<std::byte> buffer_;  ///< in mapping_
+  std::shared_ptr<HugePagePool> pool_;
+  std::optional<HugePagePool::User> huge_pages_;  ///< of pool_
 };
 
 }  // namespace proa::detail

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -12,7 +13,8 @@ namespace proa::detail {
 /// An open file of this machine. Short and interrupted calls are continued.
 class PosixFile : public File {
  public:
-  PosixFile(UniqueFd fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
+  PosixFile(UniqueFd fd, std::string path, std::shared_ptr<HugePagePool> huge_pages)
+      : fd_(std::move(fd)), direct_(std::move(huge_pages)), path_(std::move(path)) {}
 
   using File::write_at;
   Result<std::size_t> read_at(std::uint64_t offset, std::span<std::byte> buffer) const override;
