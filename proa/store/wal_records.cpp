@@ -1,13 +1,21 @@
 #include "proa/store/detail/wal_records.hpp"
 
+#include <algorithm>
+
 #include "proa/base/checksum.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::store {
+namespace {
+
+constexpr std::size_t kCountsBytes = 12;
+constexpr std::size_t kRecordBytes = 36;
+
+}  // namespace
 
 void SegmentRecords::add(const BatchRecord& record, const EntriesSummary& entries) {
   const auto number = static_cast<std::uint32_t>(records_.size());
-  records_.push_back(record);
+  records_.add(record);
   // After a truncation the previous entry may be of another term than the last batch.
   if (record.kind != BatchKind::entries) term_may_differ_ = true;
   for (const LogPosition& start : entries.term_starts) {
@@ -20,8 +28,8 @@ void SegmentRecords::add(const BatchRecord& record, const EntriesSummary& entrie
   }
 }
 
-EntriesSummary SegmentRecords::entries_of(std::size_t record, Cursor& cursor) const {
-  const BatchRecord& batch = records_[record];
+EntriesSummary SegmentRecords::entries_of(std::size_t record, const BatchRecord& batch,
+                                          Cursor& cursor) const {
   EntriesSummary entries{
       .entries = {.first = batch.first_index, .last = previous(batch.first_index + batch.count)}};
   while (cursor.term_start < term_starts_.size() &&
@@ -35,28 +43,35 @@ EntriesSummary SegmentRecords::entries_of(std::size_t record, Cursor& cursor) co
   return entries;
 }
 
-std::vector<std::byte> SegmentRecords::encode() const {
-  LittleEndianWriter writer;
+std::vector<std::byte> SegmentRecords::encode(std::size_t header_bytes) const {
+  LittleEndianWriter rest;
+  for (const TermStart& start : term_starts_) {
+    rest.put(start.record);
+    rest.put(start.at.index.value);
+    rest.put(start.at.term.value);
+  }
+  for (const ConfigurationIn& configuration : configurations_) {
+    rest.put(configuration.record);
+    rest.put(configuration.at.index.value);
+    rest.put_string(wire::encode_configuration(configuration.at.configuration));
+  }
+
+  LittleEndianWriter writer{header_bytes + kCountsBytes + records_.size() * kRecordBytes +
+                            rest.size()};
+  writer.put_bytes(std::vector<std::byte>(header_bytes));
   writer.put(static_cast<std::uint32_t>(records_.size()));
   writer.put(static_cast<std::uint32_t>(term_starts_.size()));
   writer.put(static_cast<std::uint32_t>(configurations_.size()));
-  for (const BatchRecord& record : records_) {
+  BatchRecords::Reader reader{records_};
+  for (std::size_t i = 0; i < records_.size(); ++i) {
+    const BatchRecord record = reader.next();
     writer.put(static_cast<std::uint32_t>(record.kind));
     writer.put(record.offset);
     writer.put(record.first_index.value);
     writer.put(record.count);
     writer.put(record.commit_hint.value);
   }
-  for (const TermStart& start : term_starts_) {
-    writer.put(start.record);
-    writer.put(start.at.index.value);
-    writer.put(start.at.term.value);
-  }
-  for (const ConfigurationIn& configuration : configurations_) {
-    writer.put(configuration.record);
-    writer.put(configuration.at.index.value);
-    writer.put_string(wire::encode_configuration(configuration.at.configuration));
-  }
+  writer.put_bytes(rest.view());
   return std::move(writer).take();
 }
 
@@ -67,12 +82,13 @@ std::optional<SegmentRecords> SegmentRecords::decode(ByteView bytes) {
   auto term_starts = reader.get<std::uint32_t>();
   auto configurations = reader.get<std::uint32_t>();
   for (; records > 0 && reader.ok(); --records) {
-    BatchRecord& record = decoded.records_.emplace_back();
+    BatchRecord record;
     record.kind = static_cast<BatchKind>(reader.get<std::uint32_t>());
     record.offset = reader.get<std::uint64_t>();
     record.first_index.value = reader.get<std::uint64_t>();
     record.count = reader.get<std::uint64_t>();
     record.commit_hint.value = reader.get<std::uint64_t>();
+    decoded.records_.add(record);
   }
   for (; term_starts > 0 && reader.ok(); --term_starts) {
     TermStart& start = decoded.term_starts_.emplace_back();
@@ -93,15 +109,15 @@ std::optional<SegmentRecords> SegmentRecords::decode(ByteView bytes) {
 }
 
 std::vector<std::byte> encode(const Footer& footer, const SegmentHeader& segment) {
-  const std::vector<std::byte> body = footer.records.encode();
+  std::vector<std::byte> bytes = footer.records.encode(kFooterHeaderBytes);
+  const ByteView body = ByteView{bytes}.subspan(kFooterHeaderBytes);
   LittleEndianWriter header = begin_header(kFooterHeader, kFooterHeaderBytes);
   header.put(segment.sequence);
   header.put(footer.last_batch);
   header.put(static_cast<std::uint64_t>(body.size()));
   header.put(crc32c(body));
   header.put(footer.last_chain);
-  std::vector<std::byte> bytes = end_header(std::move(header), crc_seed(segment));
-  bytes.insert(bytes.end(), body.begin(), body.end());
+  std::ranges::copy(end_header(std::move(header), crc_seed(segment)), bytes.begin());
   return bytes;
 }
 

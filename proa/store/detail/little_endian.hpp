@@ -15,6 +15,7 @@ class LittleEndianWriter {
  public:
   /// Reserves enough for any header.
   LittleEndianWriter() { out_.reserve(128); }
+  explicit LittleEndianWriter(std::size_t reserved_bytes) { out_.reserve(reserved_bytes); }
 
   template <std::unsigned_integral T>
   void put(T value) {

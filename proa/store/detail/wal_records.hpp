@@ -6,19 +6,10 @@
 
 #include "proa/base/result.hpp"
 #include "proa/model/log_summary.hpp"
+#include "proa/store/detail/wal_batch_records.hpp"
 #include "proa/store/detail/wal_format.hpp"
 
 namespace proa::store {
-
-/// The facts of a batch that recovery needs.
-struct BatchRecord {
-  BatchKind kind = BatchKind::entries;
-  std::uint64_t offset = 0;  ///< in the segment
-  LogIndex first_index = {};
-  std::uint64_t count = 0;
-  LogIndex commit_hint = {};
-  friend bool operator==(const BatchRecord&, const BatchRecord&) = default;
-};
 
 /// The batches of a segment in order, with the terms and configurations of their entries. The
 /// footer of a full segment holds them, so that recovery need not read the entries.
@@ -28,21 +19,20 @@ class SegmentRecords {
   /// `entries` is the summary of the batch.
   void add(const BatchRecord& record, const EntriesSummary& entries);
 
-  bool empty() const { return records_.empty(); }
-  std::size_t size() const { return records_.size(); }
-  const std::vector<BatchRecord>& records() const { return records_; }
-
   /// visit(record, entries) for each batch, in order, until one returns an error.
   template <class F>
   Result<void> for_each(F&& visit) const {
+    BatchRecords::Reader reader{records_};
     Cursor cursor;
     for (std::size_t i = 0; i < records_.size(); ++i) {
-      PROA_TRY(visit(records_[i], entries_of(i, cursor)));
+      const BatchRecord batch = reader.next();
+      PROA_TRY(visit(batch, entries_of(i, batch, cursor)));
     }
     return {};
   }
 
-  std::vector<std::byte> encode() const;
+  /// Begins with `header_bytes` zeros, so that a header needs no copy of the rest.
+  std::vector<std::byte> encode(std::size_t header_bytes = 0) const;
   static std::optional<SegmentRecords> decode(ByteView bytes);
 
   friend bool operator==(const SegmentRecords&, const SegmentRecords&) = default;
@@ -62,9 +52,9 @@ class SegmentRecords {
     std::size_t term_start = 0;
     std::size_t configuration = 0;
   };
-  EntriesSummary entries_of(std::size_t record, Cursor& cursor) const;
+  EntriesSummary entries_of(std::size_t record, const BatchRecord& batch, Cursor& cursor) const;
 
-  std::vector<BatchRecord> records_;
+  BatchRecords records_;
   std::vector<TermStart> term_starts_;  ///< only where the term changes
   std::vector<ConfigurationIn> configurations_;
   bool term_may_differ_ = true;  ///< the next batch needs a term start
