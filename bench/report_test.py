@@ -10,15 +10,17 @@ import xml.dom.minidom
 
 import beside_etcd
 import machine
+import peak_memory
 import plot
 import tables
 import turns
 import writes
 
 
-def row(commits_per_second: float, p99: float, kib: int = 10) -> turns.Row:
+def row(commits_per_second: float, p99: float, mib: int = 10) -> turns.Row:
     return {"commits_per_second": commits_per_second, "bound_per_second": commits_per_second,
-            "p50_us": 100.0, "p99_us": p99, "leader_peak_kib": kib}
+            "p50_us": 100.0, "p99_us": p99, "leader_peak_kib": 1024 * mib,
+            "leader_code_kib": 512 * mib, "follower_peak_kib": 2048 * mib}
 
 
 def start(proa: float, peer: float) -> writes.Start:
@@ -41,7 +43,18 @@ class Report(unittest.TestCase):
     def test_each_ratio_is_the_median_of_the_starts(self) -> None:
         bars = writes.write_bars([start(600, 100), start(900, 100), start(800, 200)])
         self.assertEqual([(bar.limit, bar.figure) for bar in bars],
-                         [(0.7, 0.8), (2.5, 3.0), (6, 6.0), (0.5, 0.25)])
+                         [(0.7, 0.8), (2.5, 3.0), (6, 6.0)])
+
+    def test_the_memory_is_compared_with_the_smaller_peer(self) -> None:
+        bar = peak_memory.memory_bar([start(600, 100)])
+        self.assertEqual((bar.limit, bar.figure), (0.5, 0.25))
+        (lines,) = peak_memory.memory_table([start(600, 100)])
+        self.assertEqual(" ".join(lines.splitlines()[2].split()), "| Proa, loop | 10.0 | 5.0 | 20.0 |")
+
+    def test_the_memory_is_skipped_without_its_load(self) -> None:
+        starts = [writes.Start({16: row(1000, 10)}, {}, {"Proa, loop": {16: row(600, 30)}})]
+        self.assertIsNone(peak_memory.memory_bar(starts).figure)
+        self.assertEqual(peak_memory.memory_table(starts), [])
 
     def test_each_proposing_thread_has_its_bar_on_a_new_and_on_a_compacted_log(self) -> None:
         programs = writes.programs_of(pathlib.Path("bin"), ("loop", "thread"), None, compact_bytes=5)

@@ -5,13 +5,13 @@
                  [--starts 11] [--seconds 2] [--clients 1 16 256 1024] [--proposers loop thread]
                  [--against OTHER-BIN-FOLDER]
 
-Prints tables and the project's bars, met or missed. The parts are writes, machine, core, tenfold, loads,
-tail, server, commands, setups, distance, disks, batches, pipeline, etcd, pauses, bursts, start, restart,
-memory, restores, transfer and failover.
+Prints tables and the project's bars, met or missed. The parts are writes, machine, peak, core, tenfold,
+loads, tail, server, commands, setups, distance, disks, batches, pipeline, etcd, pauses, bursts, start,
+restart, memory, restores, transfer and failover.
 Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
---docs also writes tables, bars and a plot to docs/. The second line of options is for writes and machine;
---against also measures the programs of another build, for writes, commands, setups, distance, disks and
-batches.
+--docs also writes tables, bars and a plot to docs/. The second line of options is for writes, machine and
+peak; --against also measures the programs of another build, for writes, commands, setups, distance, disks
+and batches.
 The exit status is 1 only if a command failed.
 """
 
@@ -37,6 +37,7 @@ import machine
 import memory
 import other_commands
 import pauses
+import peak_memory
 import plot
 import redis_benchmark
 import restart
@@ -64,7 +65,7 @@ def folder_for(arguments, part):
 
 
 def starts_of(arguments):
-    """The parts writes and machine show the same runs."""
+    """The parts writes, machine and peak show the same runs."""
     if arguments.measured:
         return arguments.measured
     load = writes.Load(arguments.clients, arguments.seconds, warm_up=0 if arguments.quick else 0.5)
@@ -100,6 +101,11 @@ def measure_machine(arguments):
     return ["The median of the starts, and the range of their middle half:",
             *(machine.ratio_table(starts, *ratio) for ratio in machine.RATIOS), machine.stolen_table(starts),
             *machine.peer_table(starts)], []
+
+
+def measure_peak(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    starts = starts_of(arguments)
+    return peak_memory.memory_table(starts), [peak_memory.memory_bar(starts)]
 
 
 def measure_core(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
@@ -287,7 +293,7 @@ def measure_failover(arguments):
     return [], [failover.failover_bar(seconds)]
 
 
-PARTS = {"writes": measure_writes, "machine": measure_machine, "core": measure_core,
+PARTS = {"writes": measure_writes, "machine": measure_machine, "peak": measure_peak, "core": measure_core,
          "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
          "commands": measure_commands, "setups": measure_setups, "distance": measure_distance,
          "disks": measure_disks, "batches": measure_batches, "pipeline": measure_pipeline,

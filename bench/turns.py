@@ -81,8 +81,7 @@ def summary(rows: Sequence[Row]) -> Row:
              for field in rows[0] if field.endswith(("_per_commit", "_per_command"))}
     whole["commits_per_second"] = commits / sum(row["commits"] / row["commits_per_second"] for row in rows)
     whole["p50_us"], whole["p99_us"] = quantile(rows, 500), quantile(rows, 990)
-    if "leader_peak_kib" in rows[-1]:
-        whole["leader_peak_kib"] = rows[-1]["leader_peak_kib"]
+    whole |= {field: kib for field, kib in rows[-1].items() if field.endswith("_kib")}
     whole["stolen"] = sum(row["stolen_ticks"] for row in rows) / max(1, sum(row["ticks"] for row in rows))
     if "commands" in rows[0]:
         whole["bound_per_second"] = rows[0]["commands"] * 1e6 / whole["p50_us"]

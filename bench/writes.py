@@ -194,17 +194,10 @@ def peer_bars(starts: Sequence[Start]) -> list[Bar]:
     def rate(start: Start) -> float:
         return float(start.programs["Proa, loop"][PEER_CLIENTS]["commits_per_second"]) / peer_rate(start)
 
-    def memory(start: Start) -> float:
-        own, *peers = (start.programs[name][PEER_CLIENTS]["leader_peak_kib"]
-                       for name in ("Proa, loop", *PEERS))
-        return float(own / min(peers))
-
     has_peers = PEERS.keys() <= starts[0].programs.keys()
     why = "raft_load was not built, which needs Go"
     return [Bar(f"{PEER_CLIENTS} clients: commits/s / hashicorp/raft, the faster of both", 6,
-                median(starts, rate) if has_peers else None, why=why),
-            Bar(f"{PEER_CLIENTS} clients: leader's peak memory / hashicorp/raft, the smaller of both", 0.5,
-                median(starts, memory) if has_peers else None, at_most=True, why=why)]
+                median(starts, rate) if has_peers else None, why=why)]
 
 
 def write_bars(starts: Sequence[Start]) -> list[Bar]:

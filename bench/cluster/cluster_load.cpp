@@ -33,6 +33,7 @@ const std::map<std::string, Proposers> kProposers = {{"loop", Proposers::loop},
 
 struct Arguments {
   std::string follower = {};  ///< set: only run this follower
+  std::string leader = {};    ///< set: only run the leader, with the data of all in this folder
   std::string servers = {};
   std::string data = {};
   std::vector<std::size_t> clients = {1, 16, 256, 1024};
@@ -132,6 +133,8 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
       {"leader_switches_per_commit", meter.switches(0) / commits},
       {"follower_switches_per_commit", (meter.switches(1) + meter.switches(2)) / 2 / commits},
       {"leader_peak_kib", meter.after[0].peak_kib},
+      {"leader_code_kib", meter.after[0].code_kib},
+      {"follower_peak_kib", std::max(meter.after[1].peak_kib, meter.after[2].peak_kib)},
       {"leader_syncs_per_commit", static_cast<double>(batches_after - batches_before) / commits},
       {"stages_us", json::value_from(stages.take_medians())}};
 }
@@ -238,15 +241,20 @@ Result<void> check_logs(const std::string& data) {
   return fail(Errc::corrupt, "no majority holds the acknowledged writes:" + failures);
 }
 
-int run(Arguments arguments) {
+/// `words` are the options of this process.
+int run(Arguments arguments, std::vector<std::string> words) {
   if (!arguments.follower.empty()) return run_follower(arguments);
+  if (!arguments.leader.empty()) {
+    arguments.data = arguments.leader;
+    const Result<void> led = run_leader(arguments);
+    return led ? 0 : fail_with(led.error());
+  }
   const std::filesystem::path data =
       std::filesystem::path{arguments.data} / ("cluster-load-" + std::to_string(getpid()));
   arguments.data = data.string();
-  run_in_child([&] {
-    const Result<void> led = run_leader(arguments);
-    return led ? 0 : fail_with(led.error());
-  });
+  // After a mere fork, the leader's memory would lack the code that only the start has touched.
+  words.insert(words.begin(), {"--leader", arguments.data});
+  wait_for(start_self(words));
   // Reading the logs would disturb the last runs of other programs.
   if (arguments.takes_turns && std::filesystem::exists(arguments.data + kAcknowledged)) {
     (void)std::getchar();  // the logs are also checked at the end of the input
@@ -264,6 +272,7 @@ int main(int argc, char** argv) {
   proa::bench::Arguments arguments;
   CLI::App app{"Load on three durable servers on loopback"};
   app.add_option("--follower", arguments.follower, "(internal) run as this server");
+  app.add_option("--leader", arguments.leader, "(internal) run as the leader, in this folder");
   app.add_option("--servers", arguments.servers, "(internal) the cluster");
   app.add_option("--data", arguments.data, "folder for the servers' data")->required();
   app.add_option("--clients", arguments.clients, "numbers of clients, one run each")
@@ -288,5 +297,5 @@ int main(int argc, char** argv) {
   app.add_flag("--leader-exits", arguments.leader_exits,
                "the leader is not killed, so it can write the counts of a profile");
   CLI11_PARSE(app, argc, argv);
-  return proa::bench::run(std::move(arguments));
+  return proa::bench::run(std::move(arguments), {argv + 1, argv + argc});
 }

@@ -14,12 +14,15 @@ class Histogram {
  public:
   void record(Duration duration) {
     const auto value = static_cast<std::uint64_t>(duration.count() < 0 ? 0 : duration.count());
-    ++counts_[bucket_of(value)];
+    const std::size_t bucket = bucket_of(value);
+    grow_to(bucket + 1);
+    ++counts_[bucket];
     ++total_;
   }
 
   void add(const Histogram& other) {
-    for (std::size_t i = 0; i < counts_.size(); ++i)
+    grow_to(other.counts_.size());
+    for (std::size_t i = 0; i < other.counts_.size(); ++i)
       counts_[i] += other.counts_[i];
     total_ += other.total_;
   }
@@ -41,6 +44,13 @@ class Histogram {
   static constexpr unsigned kSubBits = 7;
   static constexpr std::size_t kSub = std::size_t{1} << kSubBits;
 
+  /// Only as far as needed, since the histograms count for the memory of the leader.
+  void grow_to(std::size_t buckets) {
+    if (buckets <= counts_.size()) return;
+    counts_.reserve(buckets + kSub);
+    counts_.resize(buckets + kSub);
+  }
+
   static std::size_t bucket_of(std::uint64_t value) {
     if (value < 2 * kSub) return value;
     const unsigned shift = static_cast<unsigned>(std::bit_width(value)) - kSubBits - 1;
@@ -54,7 +64,7 @@ class Histogram {
     return low + (std::uint64_t{1} << shift) / 2;
   }
 
-  std::vector<std::uint64_t> counts_ = std::vector<std::uint64_t>(64 << kSubBits);
+  std::vector<std::uint64_t> counts_;
   std::uint64_t total_ = 0;
 };
 

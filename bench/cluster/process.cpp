@@ -35,7 +35,8 @@ std::uint64_t status_field(const std::filesystem::path& task, std::string_view n
 
 ProcessUsage usage_of(pid_t process) {
   const std::filesystem::path folder = "/proc/" + std::to_string(process);
-  ProcessUsage usage{.peak_kib = status_field(folder, "VmHWM:")};
+  ProcessUsage usage{.peak_kib = status_field(folder, "VmHWM:"),
+                     .code_kib = status_field(folder, "RssFile:")};
   for (const auto& task : std::filesystem::directory_iterator{folder / "task"})
     usage.voluntary_switches += status_field(task.path(), "voluntary_ctxt_switches:");
   std::ifstream stat{folder / "stat"};
@@ -56,7 +57,7 @@ pid_t start_self(const std::vector<std::string>& arguments) {
   const pid_t child = fork();
   if (child < 0) die("fork");
   if (child > 0) return child;
-  prctl(PR_SET_PDEATHSIG, SIGKILL);  // ends the followers with the leader
+  prctl(PR_SET_PDEATHSIG, SIGKILL);  // ends with its parent
   std::vector<char*> words;
   std::string self = "/proc/self/exe";
   words.push_back(self.data());
@@ -68,13 +69,7 @@ pid_t start_self(const std::vector<std::string>& arguments) {
   die("execv");
 }
 
-void run_in_child(const std::function<int()>& work) {
-  const pid_t child = fork();
-  if (child < 0) die("fork");
-  if (child == 0) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    std::exit(work());  // unlike _Exit, it writes the counts of a profile
-  }
+void wait_for(pid_t child) {
   if (waitpid(child, nullptr, 0) != child) die("waitpid");
 }
 

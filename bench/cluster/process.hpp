@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -15,18 +14,18 @@ struct ProcessUsage {
   double cpu_seconds = 0;
   std::uint64_t voluntary_switches = 0;
   std::uint64_t peak_kib = 0;  ///< of its resident memory
+  std::uint64_t code_kib = 0;  ///< resident pages of the program and its libraries
 };
 ProcessUsage usage_of(pid_t process);
 
 /// Starts this program again with other arguments.
 pid_t start_self(const std::vector<std::string>& arguments);
+void wait_for(pid_t child);  ///< until it has ended
 void stop(pid_t process);
 void suspend(pid_t process, std::chrono::nanoseconds lasts);  ///< blocks for that time
 bool is_running(pid_t child);
 
 /// Ports of loopback for servers. They are reserved until this process ends.
 std::vector<std::uint16_t> free_ports(std::size_t count);
-/// Waits until the child process has ended. This process must have one thread.
-void run_in_child(const std::function<int()>& work);
 
 }  // namespace proa::bench

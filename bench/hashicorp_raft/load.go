@@ -25,6 +25,8 @@ type result struct {
 	P999             float64   `json:"p999_us"`
 	CPUPerCommit     float64   `json:"cpu_us_per_commit"`
 	LeaderPeakKiB    int       `json:"leader_peak_kib"`
+	LeaderCodeKiB    int       `json:"leader_code_kib"`
+	FollowerPeakKiB  int       `json:"follower_peak_kib"`
 	Permilles        []float64 `json:"permilles_us,omitempty"`
 }
 

@@ -86,7 +86,7 @@ func lead(s settings, clients string, turns bool, warmUp, measured time.Duration
 		if err != nil {
 			return err
 		}
-		if result.LeaderPeakKiB, err = peakKiB(); err != nil {
+		if err := result.addMemory(processes); err != nil {
 			return err
 		}
 		if !turns {
@@ -107,13 +107,28 @@ func lead(s settings, clients string, turns bool, warmUp, measured time.Duration
 	return nil
 }
 
-// peakKiB returns the peak of the resident memory of this process.
-func peakKiB() (kib int, err error) {
-	status, err := os.ReadFile("/proc/self/status")
+// addMemory fills in the resident memory of the servers. The first process is the leader.
+func (r *result) addMemory(processes []int) (err error) {
+	for _, follower := range processes[1:] {
+		kib, err := statusKiB(follower, "VmHWM:")
+		if err != nil {
+			return err
+		}
+		r.FollowerPeakKiB = max(r.FollowerPeakKiB, kib)
+	}
+	if r.LeaderPeakKiB, err = statusKiB(processes[0], "VmHWM:"); err != nil {
+		return err
+	}
+	r.LeaderCodeKiB, err = statusKiB(processes[0], "RssFile:")
+	return err
+}
+
+func statusKiB(process int, field string) (kib int, err error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", process))
 	if err != nil {
 		return 0, err
 	}
-	_, rest, _ := strings.Cut(string(status), "VmHWM:")
+	_, rest, _ := strings.Cut(string(status), field)
 	_, err = fmt.Sscan(rest, &kib)
 	return kib, err
 }
