@@ -35,6 +35,8 @@ class SmallDisk:
         self.filler = self.path / "filler"
 
     def bytes_free(self):
+        # Until a sync, btrfs can report space as free that a file has reserved.
+        subprocess.run(["sync", "--file-system", self.path], check=True)
         facts = os.statvfs(self.path)
         return facts.f_bavail * facts.f_frsize
 
