@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cstring>
-#include <optional>
 #include <vector>
 
+#include "proa/base/detail/noted_exception.hpp"
 #include "proa/driver/fsm_snapshot.hpp"
 
 namespace proa::driver {
@@ -75,20 +75,22 @@ class CountedSource final : public ByteSource {
     count(0);
   }
   Result<std::size_t> read(std::span<std::byte> buffer) override {
-    Result<std::size_t> bytes = inner_.read(buffer);
-    if (bytes) count(*bytes);
-    if (!bytes && !error_) error_ = bytes.error();
-    return bytes;
+    return noting_exception(result_, "read a snapshot", [&] {
+      Result<std::size_t> bytes = inner_.read(buffer);
+      if (bytes) count(*bytes);
+      if (!bytes && result_) result_ = fail(bytes.error());
+      return bytes;
+    });
   }
   /// Completes a late check, so that damage is not taken for a newer format.
   void read_rest() {
     constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
     std::vector<std::byte> ignored(kChunkBytes);
-    while (!error_ && work_.done < work_.total) {
+    while (result_ && work_.done < work_.total) {
       if (const auto bytes = read(ignored); bytes && *bytes == 0) return;
     }
   }
-  const std::optional<Error>& error() const { return error_; }
+  const Result<void>& result() const { return result_; }
 
  private:
   void count(std::size_t bytes) {
@@ -99,7 +101,7 @@ class CountedSource final : public ByteSource {
   ByteSource& inner_;
   OnProgress on_progress_;
   LongWork work_;
-  std::optional<Error> error_;
+  Result<void> result_;
 };
 
 struct Attempt {
@@ -114,7 +116,7 @@ Attempt try_restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progre
     attempt.has_changed_nothing = !attempt.result;
     source.read_rest();
   }
-  if (source.error()) attempt.result = fail(*source.error());
+  if (!source.result()) attempt.result = source.result();
   return attempt;
 }
 

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <new>
+
 #include "proa/port/read_all.hpp"
 #include "proa/store/memory_snapshot_store.hpp"
 
@@ -95,6 +97,23 @@ TEST(Restore, FailsAfterAnErrorThatTheStateMachineTakesForTheEnd) {
   const Result<void> restored = restore(fsm, {.state = std::make_unique<BrokenSource>()}, {});
   ASSERT_FALSE(restored);
   EXPECT_EQ(restored.error().code, Errc::io_error);
+}
+
+TEST(Restore, FailsAfterAnExceptionThatTheStateMachineCatches) {
+  struct ThrowingSource final : ByteSource {
+    Result<std::size_t> read(std::span<std::byte>) override { throw std::bad_alloc{}; }
+  };
+  struct CatchingFsm final : Fsm {
+    void apply(std::span<const Committed>, Responses&) override {}
+    Result<std::unique_ptr<Snapshot>> snapshot() override { return std::unique_ptr<Snapshot>{}; }
+    Result<void> restore(ByteSource& source) override {
+      EXPECT_THROW((void)read_all(source, 10), std::bad_alloc);
+      return {};
+    }
+  } fsm;
+  const Result<void> restored = restore(fsm, {.state = std::make_unique<ThrowingSource>()}, {});
+  ASSERT_FALSE(restored);
+  EXPECT_TRUE(restored.error().detail.starts_with("cannot read a snapshot: "));
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "proa/base/detail/noted_exception.hpp"
+
 namespace proa::driver {
 namespace {
 
@@ -17,18 +19,13 @@ class WatchedSink final : public SnapshotSink {
         may_go_on_(std::move(may_go_on)) {}
 
   Result<void> write(ByteView bytes) override {
-    if (result_ && may_go_on_ && check_at_ <= bytes_) {
-      check_at_ = bytes_ + kBytesPerCheck;
-      result_ = may_go_on_();
-    }
-    bytes_ += bytes.size();
-    if (result_) result_ = inner_.write(bytes);
+    unless_failed("write a snapshot", [&] { return check_and_write(bytes); });
     if (Fn<void()> call = std::exchange(after_first_write_, {})) call();
     return result_;
   }
   Result<void> close() override {
     is_closed_ = true;
-    if (result_) result_ = inner_.close();
+    unless_failed("close a snapshot", [&] { return inner_.close(); });
     return result_;
   }
   Result<void> cancel() override {
@@ -41,6 +38,19 @@ class WatchedSink final : public SnapshotSink {
   std::uint64_t bytes() const { return bytes_; }
 
  private:
+  template <class F>
+  void unless_failed(const char* action, const F& call) {
+    if (result_) result_ = noting_exception(result_, action, call);
+  }
+  Result<void> check_and_write(ByteView bytes) {
+    if (may_go_on_ && check_at_ <= bytes_) {
+      check_at_ = bytes_ + kBytesPerCheck;
+      PROA_TRY(may_go_on_());
+    }
+    bytes_ += bytes.size();
+    return inner_.write(bytes);
+  }
+
   SnapshotSink& inner_;
   Fn<void()> after_first_write_;
   Fn<Result<void>()> may_go_on_;

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <new>
+#include <ostream>
 #include <string>
 #include <utility>
 
@@ -16,11 +18,13 @@ struct NotingSink final : SnapshotSink {
   const std::string& id() const override { return name; }
   Result<void> note(const std::string& call) {
     calls += call + " ";
+    if (call == throws) throw std::bad_alloc{};
     return call == fails ? Result<void>{fail(Errc::io_error, "no space")} : Result<void>{};
   }
 
   std::string name = "1-2-3";
   std::string fails;
+  std::string throws;
   std::string calls;
 };
 
@@ -52,6 +56,28 @@ TEST(WriteSnapshot, FailsAfterAnErrorThatTheStateMachineIgnores) {
     sink.fails = fails;
     CarelessState state;
     EXPECT_EQ(write_snapshot(state, sink).error().detail, "no space");
+    EXPECT_EQ(sink.calls, calls);
+  }
+}
+
+TEST(WriteSnapshot, FailsAfterAnExceptionThatAStreamCatches) {
+  struct StreamedState final : Fsm::Snapshot, std::streambuf {
+    Result<void> write_to(SnapshotSink& sink) override {
+      to = &sink;
+      std::ostream{this} << "ab" << "c" << std::flush;
+      return {};
+    }
+    std::streamsize xsputn(const char* text, std::streamsize size) override {
+      return to->write(view_of(std::string{text, text + size})) ? size : 0;
+    }
+    int sync() override { return to->close() ? 0 : -1; }
+    SnapshotSink* to = nullptr;
+  } state;
+  for (const auto& [throws, calls] :
+       {std::pair{"ab", "ab cancel "}, {"close", "ab c close cancel "}}) {
+    NotingSink sink;
+    sink.throws = throws;
+    EXPECT_FALSE(write_snapshot(state, sink));
     EXPECT_EQ(sink.calls, calls);
   }
 }

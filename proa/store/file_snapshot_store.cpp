@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "proa/base/checksum.hpp"
+#include "proa/base/detail/noted_exception.hpp"
 #include "proa/store/detail/directory.hpp"
 #include "proa/store/detail/snapshot_meta_json.hpp"
 
@@ -226,7 +227,8 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
 
   Result<void> write(ByteView bytes) override {
     PROA_ASSERT(state_ != nullptr);
-    if (written_) written_ = append(bytes);
+    PROA_TRY(written_);
+    written_ = noting_exception(written_, "write a snapshot", [&] { return append(bytes); });
     return written_;
   }
 

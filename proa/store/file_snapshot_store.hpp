@@ -20,7 +20,7 @@ struct FileSnapshotOptions {
 /// Snapshots in the directory layout of hashicorp/raft's FileSnapshotStore: either program reads
 /// the other's snapshots. The state is synced every kSyncBytes, so that a sync of the log does not
 /// wait for a large backlog of the disk. If an old snapshot cannot be removed, the next create()
-/// tries again. After a failed write, a sink returns that error from each write and from close.
+/// tries again. Once a write has failed or thrown, further writes and the first close fail.
 /// The files are described in docs/storage.md. Threads: as SnapshotStore.
 class FileSnapshotStore final : public SnapshotStore {
  public:

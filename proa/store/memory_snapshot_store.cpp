@@ -6,6 +6,8 @@
 
 #include "proa/base/assert.hpp"
 
+#include "proa/base/detail/noted_exception.hpp"
+
 namespace proa {
 namespace {
 
@@ -50,11 +52,14 @@ class MemorySnapshotStore::Sink final : public SnapshotSink {
 
   Result<void> write(ByteView bytes) override {
     PROA_ASSERT(!ended_);
-    state_.insert(state_.end(), bytes.begin(), bytes.end());
+    PROA_TRY(written_);
+    noting_exception(written_, "write a snapshot",
+                     [&] { state_.insert(state_.end(), bytes.begin(), bytes.end()); });
     return {};
   }
   Result<void> close() override {
     if (std::exchange(ended_, true)) return {};
+    PROA_TRY(written_);
     meta_.size = state_.size();
     Stored stored{.meta = meta_, .state = SharedBytes::take(std::move(state_)), .number = number_};
     content_->with([&](Content& content) {
@@ -75,6 +80,7 @@ class MemorySnapshotStore::Sink final : public SnapshotSink {
   SnapshotMeta meta_;
   std::uint64_t number_;
   std::vector<std::byte> state_;
+  Result<void> written_ = {};  ///< an error: the state lacks bytes
   bool ended_ = false;
 };
 

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <new>
 #include <string>
 #include <vector>
 
@@ -58,6 +59,22 @@ TEST(SnapshotWrites, AfterAFailedOneTheSnapshotIsNotStored) {
     EXPECT_EQ(closed.error().detail, first.error().detail);
     EXPECT_EQ(closed.error().outcome, Outcome::not_executed);
   }
+}
+
+TEST(SnapshotWrites, AfterOneThatThrewTheSnapshotIsNotStored) {
+  const auto files = std::make_shared<testing::SimFileSystem>(
+      std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1));
+  FileSnapshotStore store{files, "/data", {.retain = 1}};
+  ASSERT_TRUE(store.open());
+  const auto old = store.create({}).value();
+  ASSERT_TRUE(old->close());
+  const auto sink = store.create({}).value();
+  files->set_on_change([](const testing::DiskOperation& /*change*/) { throw std::bad_alloc{}; });
+  EXPECT_THROW((void)sink->write(view_of(std::string(kStateBytes, 'x'))), std::bad_alloc);
+  files->set_on_change({});
+
+  EXPECT_FALSE(sink->close());
+  EXPECT_TRUE(store.open(old->id()));
 }
 
 }  // namespace
