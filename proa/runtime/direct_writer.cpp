@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <cerrno>
 #include <cstring>
@@ -89,12 +88,13 @@ int DirectWriter::copy_and_write(std::uint64_t offset, std::span<const ByteView>
   };
   if (!huge_pages_ && bytes > kScatteredMax) huge_pages_.emplace(*pool_);
   if (huge_pages_) return huge_pages_->with_page(write_through);
-  alignas(kBlockBytes) std::array<std::byte, kScatteredMax> buffer;
-  return write_through(buffer);
+  if (small_buffer_ == nullptr) small_buffer_ = std::make_unique<SmallBuffer>();
+  return write_through(small_buffer_->bytes);
 }
 
 void DirectWriter::release() {
   fd_ = UniqueFd{};
+  small_buffer_.reset();
   huge_pages_.reset();
 }
 

@@ -1,8 +1,10 @@
 #include "proa/runtime/detail/huge_pages.hpp"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 
 #include <array>
+#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <string>
@@ -10,6 +12,7 @@
 #include <vector>
 
 #include "proa/runtime/detail/temporary_directory.hpp"
+#include "proa/runtime/detail/unique_fd.hpp"
 #include "proa/runtime/posix_file_system.hpp"
 
 namespace proa::detail {
@@ -27,10 +30,6 @@ std::size_t huge_mappings() {
 
 class HugePages : public testing::Test {
  protected:
-  void SetUp() override {
-    const HugePage page;
-    if (pages() == 0) GTEST_SKIP() << "this kernel has no transparent huge pages";
-  }
   std::size_t pages() const { return huge_mappings() - before_; }
   std::unique_ptr<File> create(const std::string& name) {
     return std::move(files_.open(directory_ / name, OpenMode::create_new)).value();
@@ -42,13 +41,22 @@ class HugePages : public testing::Test {
   PosixFileSystem files_;
 };
 
+/// For tests that expect to find a page.
+class CountedHugePages : public HugePages {
+ protected:
+  void SetUp() override {
+    if (!std::filesystem::exists("/sys/kernel/mm/transparent_hugepage"))
+      GTEST_SKIP() << "this kernel has no transparent huge pages";
+  }
+};
+
 /// Two pieces are always copied, wherever they are in memory.
 Result<void> write_halves(File& file, const std::string& text) {
   const ByteView bytes = view_of(text);
   return file.write_at(0, std::array{bytes.first(text.size() / 2), bytes.subspan(text.size() / 2)});
 }
 
-TEST_F(HugePages, ASecondOneIsMadeOnlyWhileTheFirstIsTaken) {
+TEST_F(CountedHugePages, ASecondOneIsMadeOnlyWhileTheFirstIsTaken) {
   const auto address = [](std::span<std::byte> page) { return page.data(); };
   HugePagePool pool;
   HugePagePool::User one{pool};
@@ -62,7 +70,7 @@ TEST_F(HugePages, ASecondOneIsMadeOnlyWhileTheFirstIsTaken) {
   EXPECT_EQ(pages(), 1U);
 }
 
-TEST_F(HugePages, OneIsFreedAfterItsUseIfAUserHasLeftMeanwhile) {
+TEST_F(CountedHugePages, OneIsFreedAfterItsUseIfAUserHasLeftMeanwhile) {
   HugePagePool pool;
   HugePagePool::User one{pool};
   std::optional<HugePagePool::User> other{pool};
@@ -76,13 +84,14 @@ TEST_F(HugePages, OneIsFreedAfterItsUseIfAUserHasLeftMeanwhile) {
 }
 
 // As the segments of one log, or the logs of many nodes.
-TEST_F(HugePages, FilesThatAreWrittenInTurnShareOne) {
+TEST_F(CountedHugePages, FilesThatAreWrittenInTurnShareOne) {
   std::vector<std::unique_ptr<File>> files;
   for (int number = 0; number < 10; ++number) {
     files.push_back(create(std::to_string(number)));
     ASSERT_TRUE(write_halves(*files.back(), std::string(std::size_t{256} << 10, 'x')));
   }
-  EXPECT_LE(pages(), 1U);  // none if the file system has no O_DIRECT
+  const UniqueFd direct{::open(files.back()->path().c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC)};
+  EXPECT_EQ(pages(), direct.valid() ? 1U : 0U);
 }
 
 TEST_F(HugePages, AFileMayOutliveItsFileSystem) {
@@ -90,6 +99,17 @@ TEST_F(HugePages, AFileMayOutliveItsFileSystem) {
   const auto file = PosixFileSystem{}.open(directory / "a", OpenMode::create_new).value();
   ASSERT_TRUE(write_halves(*file, std::string(std::size_t{256} << 10, 'x')));
   EXPECT_EQ(file->size().value(), std::size_t{256} << 10);
+}
+
+TEST_F(HugePages, AFileSystemNeedsNoConstructorAtRunTimeAndCanBeCopied) {
+  static constinit PosixFileSystem files;
+  PosixFileSystem copy = files;
+  files = copy;
+  const TemporaryDirectory directory;
+  for (PosixFileSystem* const one : {&files, &copy}) {
+    const auto file = one->open(directory / "a", OpenMode::create).value();
+    EXPECT_TRUE(write_halves(*file, std::string(std::size_t{256} << 10, 'x')));
+  }
 }
 
 TEST_F(HugePages, SmallWritesNeedNone) {

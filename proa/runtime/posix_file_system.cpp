@@ -174,12 +174,14 @@ std::size_t physical_block_bytes(const std::string& path) {
 
 }  // namespace
 
-PosixFileSystem::PosixFileSystem() : huge_pages_(std::make_shared<detail::HugePagePool>()) {}
-
 Result<std::unique_ptr<File>> PosixFileSystem::open(const std::string& path, OpenMode mode) {
   UniqueFd fd = open_fd(path, flags_of(mode));
   if (!fd.valid()) return file_failure(verb_of(mode), path, errno);
-  return std::make_unique<detail::PosixFile>(std::move(fd), path, huge_pages_);
+  auto huge_pages = huge_pages_.with([](auto& pool) {
+    if (pool == nullptr) pool = std::make_shared<detail::HugePagePool>();
+    return pool;
+  });
+  return std::make_unique<detail::PosixFile>(std::move(fd), path, std::move(huge_pages));
 }
 
 Result<bool> PosixFileSystem::exists(const std::string& path) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "proa/base/guarded.hpp"
 #include "proa/port/file_system.hpp"
 
 namespace proa {
@@ -18,10 +19,10 @@ class HugePagePool;
 /// any.
 class PosixFileSystem : public FileSystem {
  public:
-  PosixFileSystem();
-  /// A copy shares the buffers. A move copies too, so the source stays usable.
-  PosixFileSystem(const PosixFileSystem&) = default;
-  PosixFileSystem& operator=(const PosixFileSystem&) = default;
+  PosixFileSystem() = default;
+  /// Each object keeps its own buffers.
+  PosixFileSystem(const PosixFileSystem& other) noexcept : FileSystem(other) {}
+  PosixFileSystem& operator=(const PosixFileSystem& /*other*/) noexcept { return *this; }
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override;
   Result<bool> exists(const std::string& path) override;
@@ -41,7 +42,8 @@ class PosixFileSystem : public FileSystem {
   bool is_link(const std::string& path) override;
 
  private:
-  std::shared_ptr<detail::HugePagePool> huge_pages_;
+  /// Made by the first open, so that a global object is usable before any constructor has run.
+  Guarded<std::shared_ptr<detail::HugePagePool>> huge_pages_;
 };
 
 }  // namespace proa

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -36,12 +37,16 @@ class DirectWriter {
   /// Once a write was larger, the buffer is a huge page: virtual disks take adjacent memory faster
   /// than scattered pages.
   static constexpr std::size_t kScatteredMax = std::size_t{16} << 10;
+  struct alignas(kBlockBytes) SmallBuffer {
+    std::array<std::byte, kScatteredMax> bytes;
+  };
 
   bool open(const UniqueFd& file);
   int copy_and_write(std::uint64_t offset, std::span<const ByteView> pieces, std::size_t bytes);
 
   UniqueFd fd_;
   bool impossible_ = false;
+  std::unique_ptr<SmallBuffer> small_buffer_;  ///< not on the stack, which may be that of a fiber
   std::shared_ptr<HugePagePool> pool_;
   std::optional<HugePagePool::User> huge_pages_;  ///< of pool_
 };
