@@ -65,7 +65,7 @@ TEST(SegmentRecords, GiveTheFooterOfFormat1) {
 }
 
 TEST(SegmentRecords, AreEncodedInABufferThatNeedNotGrow) {
-  const std::vector<std::byte> bytes = full_footer().records.encode();
+  const std::vector<std::byte> bytes = encode(full_footer(), {});
   EXPECT_EQ(bytes.capacity(), bytes.size());
 }
 
