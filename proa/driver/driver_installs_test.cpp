@@ -1,4 +1,5 @@
 #include "proa/driver/driver_fixture_test.hpp"
+#include "proa/port/read_all.hpp"
 
 namespace proa::driver {
 namespace {
@@ -50,6 +51,24 @@ TEST_F(DriverInstalls, AreStoredThenRestoredThenTheLogIsRestarted) {
   receive_append({.term = {2}, .index = {9}}, entries_at(10, {2}));
   settle();
   EXPECT_EQ(journal.take(), "write10..10 accepted flush");
+}
+
+// A write ends after every fourth chunk, as one of a FileSnapshotStore does.
+TEST_F(DriverInstalls, WriteTheChunksThatWaitTogetherAndInOrder) {
+  const auto state = receive_snapshot({{2}, {9}}, 11);
+  const auto push = [&](std::string_view letters) {
+    for (const char letter : letters)
+      ASSERT_TRUE(state->try_push(SharedBytes::take(std::string(1, letter))));
+  };
+  push("abc");
+  settle();
+  push("defghijk");
+  state->finish({});
+  settle();
+  EXPECT_EQ(snapshots->pieces_of_writes, (std::vector<std::size_t>{3, 1, 4, 3}));
+  ASSERT_EQ(stored(), 1U);
+  const OpenSnapshot newest = snapshots->open(snapshots->list()->front().id).value();
+  EXPECT_EQ(text_of(read_all(*newest.state, 11).value()), "abcdefghijk");
 }
 
 TEST_F(DriverInstalls, ThatEndTooEarlyAreRefusedAndLeaveNothingBehind) {

@@ -242,6 +242,7 @@ class ScriptedSnapshots final : public SnapshotStore {
   bool checks_late = false;
   std::optional<Error> close_fails;
   std::size_t closes = 0;  ///< that would remove old snapshots
+  std::vector<std::size_t> pieces_of_writes;
 
  private:
   struct BrokenSource final : ByteSource {
@@ -254,6 +255,10 @@ class ScriptedSnapshots final : public SnapshotStore {
     Sink(std::unique_ptr<SnapshotSink> sink, ScriptedSnapshots& store)
         : sink_(std::move(sink)), store_(store) {}
     Result<void> write(ByteView bytes) override { return sink_->write(bytes); }
+    Result<void> write_pieces(std::span<const ByteView> pieces) override {
+      store_.pieces_of_writes.push_back(pieces.size());
+      return sink_->write_pieces(pieces);
+    }
     Result<void> close() override {
       ++store_.closes;
       return close_and_keep_old();

@@ -1,13 +1,14 @@
 #include "proa/driver/snapshot_receiver.hpp"
 
 #include <utility>
+#include <vector>
 
 #include "proa/base/guarded.hpp"
 #include "proa/core/stored_state.hpp"
 
 namespace proa::driver {
 
-/// Stores on the snapshot lane, one chunk in each task, so that other tasks run in between.
+/// Stores on the snapshot lane. Each task takes one chunk, so that other tasks run in between.
 class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
  public:
   using Ended = Fn<void(Result<std::string>)>;
@@ -23,6 +24,9 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
   std::uint64_t received() const { return received_.copy(); }
 
  private:
+  /// A FileSnapshotStore writes this many full chunks at once, without its buffer.
+  static constexpr std::size_t kChunksPerWrite = 4;
+
   const SnapshotMeta& meta() const { return incoming_.request.snapshot; }
   BytePipe& pipe() { return *incoming_.state; }
 
@@ -42,19 +46,29 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
     if (sink_ == nullptr) {
       PROA_TRY(sink_, create());
     }
-    const BytePipe::Pulled pulled = pipe().try_pull();
+    BytePipe::Pulled pulled = pipe().try_pull();
     if (pulled.end.has_value()) {
       if (pulled.end->error.has_value()) return fail(*pulled.end->error);
       return false;
     }
     if (pulled.chunk.data() == nullptr) {
+      PROA_TRY(write_held());  // the lane would only wait
       pipe().when_pullable(lane_, [self = shared_from_this()] { self->next(); });
       return true;
     }
-    PROA_TRY(sink_->write(pulled.chunk));
     received_.with([&](std::uint64_t& bytes) { bytes += pulled.chunk.size(); });
+    held_.push_back(std::move(pulled.chunk));
+    if (++chunks_ % kChunksPerWrite == 0) PROA_TRY(write_held());
     post_next();
     return true;
+  }
+
+  Result<void> write_held() {
+    if (held_.empty()) return {};
+    const std::vector<ByteView> pieces(held_.begin(), held_.end());
+    PROA_TRY(sink_->write_pieces(pieces));
+    held_.clear();
+    return {};
   }
 
   Result<std::unique_ptr<SnapshotSink>> create() {
@@ -67,12 +81,14 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
                                             " ended after " + std::to_string(received()) + " of " +
                                             std::to_string(meta().size) + " bytes");
     }
+    PROA_TRY(write_held());
     PROA_TRY(sink_->close());
     return sink_->id();
   }
 
   void end(Result<std::string> result) {
     if (!result) pipe().stop(result.error());
+    held_.clear();
     sink_.reset();  // removes what was written, unless the sink is closed
     if (ended_) std::exchange(ended_, {})(std::move(result));
   }
@@ -81,6 +97,8 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
   std::shared_ptr<SnapshotStore> snapshots_;
   IncomingSnapshot incoming_;
   std::unique_ptr<SnapshotSink> sink_;
+  std::vector<SharedBytes> held_;  ///< received and not yet written
+  std::uint64_t chunks_ = 0;       ///< all that were received
   Guarded<std::uint64_t> received_;
   Ended ended_ = {};
 };

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,12 @@ class SnapshotSink {
   virtual Result<void> close_and_keep_old() { return close(); }
   virtual Result<void> cancel() = 0;  ///< removes the unfinished snapshot
   virtual const std::string& id() const = 0;
+  /// Has the effect of write for each piece, in order. Override it to avoid a copy.
+  virtual Result<void> write_pieces(std::span<const ByteView> pieces) {
+    for (const ByteView piece : pieces)
+      PROA_TRY(write(piece));
+    return {};
+  }
 };
 
 struct OpenSnapshot {

@@ -225,10 +225,12 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
     return {};
   }
 
-  Result<void> write(ByteView bytes) override {
+  Result<void> write(ByteView bytes) override { return write_pieces({&bytes, 1}); }
+
+  Result<void> write_pieces(std::span<const ByteView> pieces) override {
     PROA_ASSERT(state_ != nullptr);
     PROA_TRY(written_);
-    written_ = noting_exception(written_, "write a snapshot", [&] { return append(bytes); });
+    written_ = noting_exception(written_, "write a snapshot", [&] { return append(pieces); });
     return written_;
   }
 
@@ -260,20 +262,31 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
   const std::string& id() const override { return file_.meta.id; }
 
  private:
-  Result<void> append(ByteView bytes) {
-    crc_ = crc64(bytes, crc_);
-    while (!bytes.empty()) {
-      const ByteView piece = bytes.first(std::min(bytes.size(), write_bytes_ - buffer_.size()));
-      buffer_.insert(buffer_.end(), piece.begin(), piece.end());
-      bytes = bytes.subspan(piece.size());
-      if (buffer_.size() == write_bytes_) PROA_TRY(flush());
+  /// Copies only the bytes that do not complete a write.
+  Result<void> append(std::span<const ByteView> pieces) {
+    std::size_t room = write_bytes_ - buffer_.size();
+    for (ByteView bytes : pieces) {
+      crc_ = crc64(bytes, crc_);
+      for (; bytes.size() >= room; room = write_bytes_) {
+        borrowed_.push_back(bytes.first(room));
+        bytes = bytes.subspan(room);
+        PROA_TRY(flush());
+      }
+      if (!bytes.empty()) borrowed_.push_back(bytes);
+      room -= bytes.size();
     }
+    for (const ByteView bytes : borrowed_)
+      buffer_.insert(buffer_.end(), bytes.begin(), bytes.end());
+    borrowed_.clear();
     return {};
   }
 
   Result<void> flush() {
-    PROA_TRY(state_->write_at(file_.meta.size, ByteView{buffer_}));
-    file_.meta.size += buffer_.size();
+    if (!buffer_.empty() || borrowed_.empty()) borrowed_.insert(borrowed_.begin(), buffer_);
+    PROA_TRY(state_->write_at(file_.meta.size, borrowed_));
+    for (const ByteView bytes : borrowed_)
+      file_.meta.size += bytes.size();
+    borrowed_.clear();
     buffer_.clear();
     if (file_.meta.size - synced_ < kSyncBytes) return {};
     synced_ = file_.meta.size;
@@ -305,6 +318,8 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
   std::string unfinished_;
   std::unique_ptr<File> state_;
   std::vector<std::byte> buffer_;
+  /// The caller's bytes that follow buffer_. Empty between calls; never read after an error.
+  std::vector<ByteView> borrowed_;
   std::uint64_t crc_ = 0;
   std::uint64_t synced_ = 0;
   Result<void> written_ = {};  ///< the first error: the state may lack bytes after it

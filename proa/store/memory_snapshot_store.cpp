@@ -5,7 +5,6 @@
 #include <tuple>
 
 #include "proa/base/assert.hpp"
-
 #include "proa/base/detail/noted_exception.hpp"
 
 namespace proa {

@@ -1,29 +1,39 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <new>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "proa/base/random.hpp"
+#include "proa/port/read_all.hpp"
 #include "proa/store/file_snapshot_store.hpp"
 #include "proa/testing/sim/sim_file_system.hpp"
 
 namespace proa {
 namespace {
 
+using ::testing::Each;
 using ::testing::ElementsAre;
 
 constexpr std::size_t kStateBytes = std::size_t{1025} << 10;
 
-std::vector<std::uint64_t> kibibytes_of_writes(const SnapshotMeta& meta) {
-  std::vector<std::uint64_t> writes;
-  const auto files = std::make_shared<testing::SimFileSystem>(
+/// `writes` gets the KiB of each write of a state.
+std::shared_ptr<FileSystem> files_that_note(std::vector<std::uint64_t>& writes) {
+  auto files = std::make_shared<testing::SimFileSystem>(
       std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1));
-  files->set_on_change([&](const testing::DiskOperation& change) {
+  files->set_on_change([&writes](const testing::DiskOperation& change) {
     if (change.path.ends_with("state.bin") && change.bytes > 0)
       writes.push_back(change.bytes >> 10);
   });
-  FileSnapshotStore store{files, "/data", {}};
+  return files;
+}
+
+std::vector<std::uint64_t> kibibytes_of_writes(const SnapshotMeta& meta) {
+  std::vector<std::uint64_t> writes;
+  FileSnapshotStore store{files_that_note(writes), "/data", {}};
   EXPECT_TRUE(store.open());
   const auto sink = store.create(meta).value();
   EXPECT_TRUE(sink->write(view_of(std::string(kStateBytes, 'x'))));
@@ -35,6 +45,37 @@ std::vector<std::uint64_t> kibibytes_of_writes(const SnapshotMeta& meta) {
 TEST(SnapshotWrites, AreSmallForANewStateAndLargeForACopy) {
   EXPECT_THAT(kibibytes_of_writes({}), ElementsAre(256, 256, 256, 256, 1));
   EXPECT_THAT(kibibytes_of_writes({.size = kStateBytes}), ElementsAre(1024, 1));
+}
+
+/// Takes up to five pieces from the front of `rest`. Many end where a write of the file ends.
+std::vector<ByteView> take_pieces(ByteView& rest, Random& random) {
+  std::vector<ByteView> pieces(random.below(6));
+  for (ByteView& piece : pieces) {
+    const std::size_t bytes = random.percent(85) ? random.below(5) << 17 : random.below(3);
+    piece = rest.first(std::min(rest.size(), bytes));
+    rest = rest.subspan(piece.size());
+  }
+  return pieces;
+}
+
+TEST(SnapshotWrites, OfAnyPiecesStoreTheSameBytesInWritesOfOneSize) {
+  std::vector<std::byte> state(4 * kStateBytes);
+  Random random{1};
+  std::ranges::generate(state, [&] { return static_cast<std::byte>(random.below(256)); });
+  for (int run = 0; run < 20; ++run) {
+    SCOPED_TRACE(run);
+    std::vector<std::uint64_t> writes;
+    FileSnapshotStore store{files_that_note(writes), "/data", {}};
+    ASSERT_TRUE(store.open());
+    const auto sink = store.create({}).value();
+    for (ByteView rest = state; !rest.empty();) {
+      const std::vector<ByteView> pieces = take_pieces(rest, random);
+      ASSERT_TRUE(pieces.size() == 1 ? sink->write(pieces.front()) : sink->write_pieces(pieces));
+    }
+    ASSERT_TRUE(sink->close());
+    EXPECT_TRUE(read_all(*store.open(sink->id()).value().state, state.size()).value() == state);
+    EXPECT_THAT(std::span{writes}.first(writes.size() - 1), Each(256U));
+  }
 }
 
 // The state would lack bytes, and the close would remove the only intact snapshot for it.
