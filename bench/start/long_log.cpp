@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::uint64_t kBatchEntries = 16384;
 constexpr std::uint64_t kEntriesMax = 1'000'000'000;
-constexpr std::size_t kCommandBytes = 185;  ///< about 250 encoded
+constexpr std::size_t kCommandBytes = 250;
 
 struct Arguments {
   std::string data = {};
