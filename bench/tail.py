@@ -37,7 +37,7 @@ def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float, compac
         return writes.Load([clients] * turns, seconds, warm_up=seconds / 5)
 
     full = [*writes.proa(binaries, "thread"), "--turns", "--data", str(folder / "full"),
-            *load(CLIENTS).words()]
+            "--compact-bytes", str(compact_bytes), *load(CLIENTS).words()]
     (full_rows,) = take_turns({"full load": full}, turns, seed=1).values()
     rate = round(SHARE * summary(full_rows)["commits_per_second"])
     paced = [*writes.proa(binaries, "paced"), "--turns", "--compact-bytes", str(compact_bytes),
