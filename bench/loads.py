@@ -1,9 +1,10 @@
-"""Linearizable reads beside writes, and large commands beside the bare write path."""
+"""Linearizable reads beside writes, and large commands beside the bare write path and the disk alone."""
 
 from __future__ import annotations
 
 import pathlib
 
+import disk_alone
 import writes
 from tables import Bar, table
 from turns import summary, take_turns
@@ -12,7 +13,20 @@ COLUMNS = ("Load", "Clients", "Calls/s", "p50 µs", "p99 µs", "CPU µs for a ca
 WARM_UP_TURNS = 1
 READERS = 256
 READS, WRITES = "linearizable reads", "writes of 256 bytes"
+DISK = f"the disk alone, {disk_alone.WRITE_BYTES >> 20} MiB"
 LARGE = {4: 1024, 64: 64}  # clients by KiB of a command: each keeps the disk busy
+
+
+def large(kib: int) -> str:
+    return f"writes of {kib} KiB"
+
+
+def bars_of(calls_per_second: dict[str, float]) -> list[Bar]:
+    disk = disk_alone.WRITE_BYTES * calls_per_second[DISK]
+    reads = calls_per_second[READS] / calls_per_second[WRITES]
+    return [Bar(f"{READERS} clients: reads/s / writes/s", 5, reads),
+            *(Bar(f"{large(kib)}: bytes/s / the disk alone", 0.85,
+                  1024 * kib * calls_per_second[large(kib)] / disk) for kib in LARGE)]
 
 
 def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float,
@@ -33,18 +47,15 @@ def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float,
 
     add_proa(READS, "readers", READERS)
     add_proa(WRITES, "loop", READERS)
-    pairs = [(f"{READERS} clients: reads/s / writes/s", 5.0, READS, WRITES)]
     for kib, clients in LARGE.items():
-        name, bare = f"writes of {kib} KiB", f"{writes.BARE}, {kib} KiB"
+        name, bare = large(kib), f"{writes.BARE}, {kib} KiB"
         size = ("--bytes", str(1024 * kib))
         add_proa(name, "loop", clients, *size)
         commands[bare] = [*writes.bare(binaries, folder, load(bare, clients)), "--turns", "yes", *size,
                           "--log", "recycled"]
-        pairs.append((f"{name}: commits/s / those of the bare write path", 0.85, name, bare))
+    commands[DISK], clients_of[DISK] = disk_alone.command(folder, turns, each), 1
     rows = {name: summary(of[WARM_UP_TURNS:]) for name, of in take_turns(commands, turns, seed=1).items()}
     lines = [(name, str(clients_of[name]), f"{row['commits_per_second']:,.0f}", f"{row['p50_us']:,.0f}",
               f"{row['p99_us']:,.0f}", f"{row.get('cpu_us_per_commit', row.get('cpu_us_per_command')):.1f}")
              for name, row in rows.items()]
-    return [table(COLUMNS, lines)], [
-        Bar(title, limit, rows[name]["commits_per_second"] / rows[other]["commits_per_second"])
-        for title, limit, name, other in pairs]
+    return [table(COLUMNS, lines)], bars_of({name: row["commits_per_second"] for name, row in rows.items()})

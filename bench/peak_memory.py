@@ -30,11 +30,13 @@ def memory_table(starts: Sequence[Start]) -> list[str]:
 
 
 def memory_bar(starts: Sequence[Start]) -> Bar:
+    """The larger of the ratios of the leaders and of the followers."""
     def ratio(start: Start) -> float:
-        own, *peers = (start.programs[name][PEER_CLIENTS]["leader_peak_kib"] for name in (PROA, *PEERS))
-        return float(own / min(peers))
+        own, *peers = (start.programs[name][PEER_CLIENTS] for name in (PROA, *PEERS))
+        return max(float(own[field] / min(peer[field] for peer in peers))
+                   for field in ("leader_peak_kib", "follower_peak_kib"))
 
     has_all = measured(starts[0]) == [PROA, *PEERS]
-    return Bar(f"{PEER_CLIENTS} clients: leader's peak memory / hashicorp/raft, the smaller of both", 0.5,
+    return Bar(f"{PEER_CLIENTS} clients: peak memory / hashicorp/raft, the smaller of both", 0.5,
                statistics.median(map(ratio, starts)) if has_all else None, at_most=True,
                why=f"needs Go for raft_load, and {PEER_CLIENTS} clients on the loop")

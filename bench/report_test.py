@@ -9,6 +9,7 @@ import unittest
 import xml.dom.minidom
 
 import beside_etcd
+import loads
 import machine
 import peak_memory
 import plot
@@ -19,7 +20,7 @@ import writes
 
 def row(commits_per_second: float, p99: float, mib: int = 10) -> turns.Row:
     return {"commits_per_second": commits_per_second, "bound_per_second": commits_per_second,
-            "p50_us": 100.0, "p99_us": p99, "leader_peak_kib": 1024 * mib,
+            "p50_us": 100.0, "p99_us": p99, "cpu_us_per_commit": 2.5, "leader_peak_kib": 1024 * mib,
             "leader_code_kib": 512 * mib, "follower_peak_kib": 2048 * mib}
 
 
@@ -43,13 +44,33 @@ class Report(unittest.TestCase):
     def test_each_ratio_is_the_median_of_the_starts(self) -> None:
         bars = writes.write_bars([start(600, 100), start(900, 100), start(800, 200)])
         self.assertEqual([(bar.limit, bar.figure) for bar in bars],
-                         [(0.7, 0.8), (2.5, 3.0), (6, 6.0)])
+                         [(0.7, 0.8), (2.5, 3.0), (6, 6.0), (2, 2.5)])
 
     def test_the_memory_is_compared_with_the_smaller_peer(self) -> None:
         bar = peak_memory.memory_bar([start(600, 100)])
         self.assertEqual((bar.limit, bar.figure), (0.5, 0.25))
         (lines,) = peak_memory.memory_table([start(600, 100)])
         self.assertEqual(" ".join(lines.splitlines()[2].split()), "| Proa, loop | 10.0 | 5.0 | 20.0 |")
+
+    def test_the_memory_counts_leader_or_follower_whichever_is_worse(self) -> None:
+        for field in ("leader_peak_kib", "follower_peak_kib"):
+            one = start(600, 100)
+            one.programs["Proa, loop"][256][field] *= 3
+            self.assertEqual(peak_memory.memory_bar([one]).figure, 0.75)
+
+    def test_the_peer_has_a_bar_for_each_number_of_clients(self) -> None:
+        def rows(*rates: float) -> dict[int, turns.Row]:
+            return {clients: row(rate, 10) for clients, rate in zip((1, 16, 1024), rates, strict=True)}
+
+        programs = dict(zip(writes.PEERS, (rows(20, 1, 5), rows(10, 1, 100)), strict=True))
+        one = writes.Start(rows(1, 1, 1), {}, programs | {"Proa, loop": rows(30, 1, 800)})
+        self.assertEqual([(bar.name.split(":")[0], bar.limit, bar.figure) for bar in writes.peer_bars([one])],
+                         [("1 client", 1, 1.5), ("1024 clients", 6, 8)])
+
+    def test_large_commands_are_compared_with_the_disk_by_their_bytes(self) -> None:
+        bars = loads.bars_of({loads.READS: 30, loads.WRITES: 10, loads.large(4): 5120, loads.large(64): 160,
+                              loads.DISK: 10})
+        self.assertEqual([bar.figure for bar in bars], [3, 0.5, 0.25])
 
     def test_the_memory_is_skipped_without_its_load(self) -> None:
         starts = [writes.Start({16: row(1000, 10)}, {}, {"Proa, loop": {16: row(600, 30)}})]

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pathlib
 import statistics
-import subprocess
 import sys
 import time
 from typing import NamedTuple
 
+from disk_alone import seconds_of_copy
 from tables import Bar, table
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
@@ -16,35 +16,34 @@ sys.path[:0] = [str(TESTS), str(TESTS / "program")]
 from servers import Cluster  # noqa: E402
 
 VALUE_BYTES = 1 << 20
-MISSED_WRITES = 4  # the leader keeps none of them behind its snapshot
 
 
 class Transfer(NamedTuple):
-    """Seconds since the start of the follower, and those of the copy."""
+    """Seconds since the start of the follower, and those of the two copies."""
 
     begun: float
     stored: float
     restored: float
     copied: float
+    copied_from_disk: float
 
 
-def seconds_of_copy(source: pathlib.Path, target: pathlib.Path) -> float:
-    subprocess.run(["cat", source], stdout=subprocess.DEVNULL, check=True)  # into the page cache
-    began = time.monotonic()
-    subprocess.run(["dd", f"if={source}", f"of={target}", "bs=2M", "oflag=direct", "conv=fsync",
-                    "status=none"], check=True)
-    took = time.monotonic() - began
-    target.unlink()
-    return took
+def seconds_of_copies(source: pathlib.Path, folder: pathlib.Path) -> list[float]:
+    """From the page cache and from the disk. A removal in between could slow the second copy."""
+    targets = {True: folder / "from-cache", False: folder / "from-disk"}
+    seconds = [seconds_of_copy(source, target, cached=cached) for cached, target in targets.items()]
+    for target in targets.values():
+        target.unlink()
+    return seconds
 
 
 def one_transfer(cluster: Cluster, leader: str, follower: str) -> Transfer:
     """A server writes meta.json again when the state is durable."""
     cluster.kill(follower)
     client = cluster.client(leader)
-    for _ in range(MISSED_WRITES):
+    for _ in range(2):  # the first snapshot keeps the entries for a follower that answered lately
         client("INCR", "missed")
-    client("SAVE")
+        client("SAVE")
     started = time.time()
     process = cluster.start(follower)
     process.wait_line("receives a snapshot")
@@ -53,7 +52,7 @@ def one_transfer(cluster: Cluster, leader: str, follower: str) -> Transfer:
     restored = time.time()
     meta = max(cluster.member(follower).data.glob("snapshots/*/meta.json"), key=lambda at: at.stat().st_mtime)
     return Transfer(begun - started, meta.stat().st_mtime - started, restored - started,
-                    seconds_of_copy(meta.with_name("state.bin"), cluster.directory / "copy"))
+                    *seconds_of_copies(meta.with_name("state.bin"), cluster.directory))
 
 
 def measure(program: pathlib.Path, folder: pathlib.Path, mebibytes: int, rounds: int) -> list[Transfer]:
@@ -73,7 +72,7 @@ def measure(program: pathlib.Path, folder: pathlib.Path, mebibytes: int, rounds:
 def transfer_table(transfers: list[Transfer]) -> str:
     names = ("it has restored its old snapshot, and the transfer begins",
              "the follower has stored the snapshot", "it has restored it",
-             "for comparison, a copy of the file by `dd` alone")
+             "for comparison, a copy of the file from the page cache", "a copy from the disk")
     return table(("From the start of the follower until", "Seconds"),
                  [(name, f"{statistics.median(seconds):.2f}")
                   for name, seconds in zip(names, zip(*transfers, strict=True), strict=True)])

@@ -22,7 +22,8 @@ TURN_SECONDS = 0.25
 SYNC = "sync of 256 B over zeros"
 COMPACTED = "compacted log"  # its segments were written over before
 PEERS = {"hashicorp/raft": [], "hashicorp/raft, tuned": ["--tuned"]}
-PEER_CLIENTS = 256  # where the peers' rate is compared
+PEER_RATIOS = {1: 1, 256: 6, 1024: 6}  # the least rate beside the faster peer, by clients
+PEER_CLIENTS = 256  # where memory and processor time have their bars
 STAGES = ("append", "disk", "sync", "follower", "commit", "apply", "answer")
 # The least share of the bare write path's bound, by the thread that proposes and by clients.
 SHARES = {"loop": {16: 0.7, 256: 0.7, 1024: 0.6}, "thread": {16: 0.6, 256: 0.6, 1024: 0.5}}
@@ -168,6 +169,10 @@ def stage_table(starts: Sequence[Start]) -> str:
     return table(("Clients", *STAGES), rows)
 
 
+def counted(clients: int) -> str:
+    return f"{clients} client{'s' if clients > 1 else ''}"
+
+
 def single_client_bars(starts: Sequence[Start]) -> list[Bar]:
     def row(start: Start) -> Row:
         return start.programs["Proa, loop"][1]
@@ -186,18 +191,20 @@ def single_client_bars(starts: Sequence[Start]) -> list[Bar]:
             at_most=True)]
 
 
-def peer_rate(start: Start) -> float:
-    return max(float(start.programs[peer][PEER_CLIENTS]["commits_per_second"]) for peer in PEERS)
+def peer_rate(start: Start, clients: int = PEER_CLIENTS) -> float:
+    return max(float(start.programs[peer][clients]["commits_per_second"]) for peer in PEERS)
 
 
 def peer_bars(starts: Sequence[Start]) -> list[Bar]:
-    def rate(start: Start) -> float:
-        return float(start.programs["Proa, loop"][PEER_CLIENTS]["commits_per_second"]) / peer_rate(start)
+    def ratio(clients: int) -> float:
+        return median(starts, lambda start: start.programs["Proa, loop"][clients]["commits_per_second"]
+                      / peer_rate(start, clients))
 
     has_peers = PEERS.keys() <= starts[0].programs.keys()
     why = "raft_load was not built, which needs Go"
-    return [Bar(f"{PEER_CLIENTS} clients: commits/s / hashicorp/raft, the faster of both", 6,
-                median(starts, rate) if has_peers else None, why=why)]
+    return [Bar(f"{counted(clients)}: commits/s / hashicorp/raft, the faster of both", limit,
+                ratio(clients) if has_peers else None, why=why)
+            for clients, limit in PEER_RATIOS.items() if clients in starts[0].floor]
 
 
 def write_bars(starts: Sequence[Start]) -> list[Bar]:
@@ -214,11 +221,15 @@ def write_bars(starts: Sequence[Start]) -> list[Bar]:
                        start.programs[f"Proa, {kind}"][clients]["commits_per_second"]
                        / start.floor[clients]["bound_per_second"])))
     if "Proa, loop" in programs:
-        bars += [Bar(f"{clients} client{'s' if clients > 1 else ''}: p99 / bare write path", 2.5,
+        bars += [Bar(f"{counted(clients)}: p99 / bare write path", 2.5,
                      median(starts, lambda start, clients=clients:  # type: ignore[misc]
                             start.programs["Proa, loop"][clients]["p99_us"] / start.floor[clients]["p99_us"]),
                      at_most=True) for clients in floor]
-        bars += peer_bars(starts) if PEER_CLIENTS in floor else []
+        bars += peer_bars(starts)
+        if PEER_CLIENTS in floor:
+            cpu = statistics.median(start.programs["Proa, loop"][PEER_CLIENTS]["cpu_us_per_commit"]
+                                    for start in starts)
+            bars.append(Bar(f"{PEER_CLIENTS} clients: CPU µs for a commit", 2, cpu, at_most=True))
     return bars
 
 
