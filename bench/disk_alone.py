@@ -94,6 +94,7 @@ def main(folder: pathlib.Path, turns: int, seconds: float) -> None:
         for log in logs * (LOG_BYTES // WRITE_BYTES):
             write(log, pages)
         for _ in range(turns):
+            one_turn(logs, pages, seconds / 10)  # the warm-up
             print(json.dumps(one_turn(logs, pages, seconds)), flush=True)
             input()
 

@@ -21,11 +21,17 @@ def large(kib: int) -> str:
     return f"writes of {kib} KiB"
 
 
+def bare(kib: int) -> str:
+    return f"{writes.BARE}, {kib} KiB"
+
+
 def bars_of(calls_per_second: dict[str, float]) -> list[Bar]:
-    disk = disk_alone.WRITE_BYTES * calls_per_second[DISK]
+    """The disk can do at least what the bare write path has written."""
+    disk = max(disk_alone.WRITE_BYTES * calls_per_second[DISK],
+               *(1024 * kib * calls_per_second[bare(kib)] for kib in LARGE))
     reads = calls_per_second[READS] / calls_per_second[WRITES]
     return [Bar(f"{READERS} clients: reads/s / writes/s", 5, reads),
-            *(Bar(f"{large(kib)}: bytes/s / the disk alone", 0.85,
+            *(Bar(f"{large(kib)}: bytes/s / those of the disk", 0.85,
                   1024 * kib * calls_per_second[large(kib)] / disk) for kib in LARGE)]
 
 
@@ -48,11 +54,10 @@ def measure(binaries: pathlib.Path, folder: pathlib.Path, seconds: float,
     add_proa(READS, "readers", READERS)
     add_proa(WRITES, "loop", READERS)
     for kib, clients in LARGE.items():
-        name, bare = large(kib), f"{writes.BARE}, {kib} KiB"
         size = ("--bytes", str(1024 * kib))
-        add_proa(name, "loop", clients, *size)
-        commands[bare] = [*writes.bare(binaries, folder, load(bare, clients)), "--turns", "yes", *size,
-                          "--log", "recycled"]
+        add_proa(large(kib), "loop", clients, *size)
+        commands[bare(kib)] = [*writes.bare(binaries, folder, load(bare(kib), clients)), "--turns", "yes",
+                               *size, "--log", "recycled"]
     commands[DISK], clients_of[DISK] = disk_alone.command(folder, turns, each), 1
     rows = {name: summary(of[WARM_UP_TURNS:]) for name, of in take_turns(commands, turns, seed=1).items()}
     lines = [(name, str(clients_of[name]), f"{row['commits_per_second']:,.0f}", f"{row['p50_us']:,.0f}",

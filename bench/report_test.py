@@ -58,7 +58,7 @@ class Report(unittest.TestCase):
             one.programs["Proa, loop"][256][field] *= 3
             self.assertEqual(peak_memory.memory_bar([one]).figure, 0.75)
 
-    def test_the_peer_has_a_bar_for_each_number_of_clients(self) -> None:
+    def test_the_peer_has_bars_for_one_client_and_for_many(self) -> None:
         def rows(*rates: float) -> dict[int, turns.Row]:
             return {clients: row(rate, 10) for clients, rate in zip((1, 16, 1024), rates, strict=True)}
 
@@ -68,9 +68,10 @@ class Report(unittest.TestCase):
                          [("1 client", 1, 1.5), ("1024 clients", 6, 8)])
 
     def test_large_commands_are_compared_with_the_disk_by_their_bytes(self) -> None:
-        bars = loads.bars_of({loads.READS: 30, loads.WRITES: 10, loads.large(4): 5120, loads.large(64): 160,
-                              loads.DISK: 10})
-        self.assertEqual([bar.figure for bar in bars], [3, 0.5, 0.25])
+        rates: dict[str, float] = {loads.READS: 30, loads.WRITES: 10, loads.DISK: 10, loads.large(4): 5120,
+                                   loads.large(64): 160, loads.bare(4): 1, loads.bare(64): 1}
+        self.assertEqual([bar.figure for bar in loads.bars_of(rates)], [3, 0.5, 0.25])
+        self.assertEqual(loads.bars_of(rates | {loads.bare(64): 1280})[1].figure, 0.25)
 
     def test_the_memory_is_skipped_without_its_load(self) -> None:
         starts = [writes.Start({16: row(1000, 10)}, {}, {"Proa, loop": {16: row(600, 30)}})]

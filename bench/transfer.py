@@ -79,5 +79,5 @@ def transfer_table(transfers: list[Transfer]) -> str:
 
 
 def transfer_bar(transfers: list[Transfer]) -> Bar:
-    return Bar("transfer of a snapshot: bytes/s / a copy of the file", 0.7,
+    return Bar("transfer of a snapshot: bytes/s / a copy from the page cache", 0.7,
                statistics.median(one.copied / (one.stored - one.begun) for one in transfers))
