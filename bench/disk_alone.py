@@ -45,19 +45,20 @@ def write(file: io.FileIO, pages: memoryview) -> None:
         raise OSError("the disk of the benchmark is full; name another one with --data")
 
 
-def seconds_of_copy(source: pathlib.Path, target: pathlib.Path, *, cached: bool) -> float:
-    """The copy has one sync. It lacks the last bytes, which do not fill a huge page."""
+def seconds_of_copy(source: pathlib.Path, target: pathlib.Path) -> float:
+    """From the page cache, with one sync. The copy lacks the last bytes, which do not fill a huge page."""
     pages = huge_pages(HUGE_PAGE_BYTES)
     with io.FileIO(source) as old, create_direct(target) as new:
-        os.posix_fadvise(old.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-        while cached and old.readinto(pages):
+        while old.readinto(pages):
             pass
         old.seek(0)
         began = time.monotonic()
         while old.readinto(pages) == len(pages):
             write(new, pages)
         os.fsync(new.fileno())
-        return time.monotonic() - began
+        took = time.monotonic() - began
+    target.unlink()
+    return took
 
 
 def overwrite(log: io.FileIO, pages: memoryview, until: float) -> list[float]:

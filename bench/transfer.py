@@ -19,22 +19,12 @@ VALUE_BYTES = 1 << 20
 
 
 class Transfer(NamedTuple):
-    """Seconds since the start of the follower, and those of the two copies."""
+    """Seconds since the start of the follower, and those of the copy."""
 
     begun: float
     stored: float
     restored: float
     copied: float
-    copied_from_disk: float
-
-
-def seconds_of_copies(source: pathlib.Path, folder: pathlib.Path) -> list[float]:
-    """From the page cache and from the disk. A removal in between could slow the second copy."""
-    targets = {True: folder / "from-cache", False: folder / "from-disk"}
-    seconds = [seconds_of_copy(source, target, cached=cached) for cached, target in targets.items()]
-    for target in targets.values():
-        target.unlink()
-    return seconds
 
 
 def one_transfer(cluster: Cluster, leader: str, follower: str) -> Transfer:
@@ -52,7 +42,7 @@ def one_transfer(cluster: Cluster, leader: str, follower: str) -> Transfer:
     restored = time.time()
     meta = max(cluster.member(follower).data.glob("snapshots/*/meta.json"), key=lambda at: at.stat().st_mtime)
     return Transfer(begun - started, meta.stat().st_mtime - started, restored - started,
-                    *seconds_of_copies(meta.with_name("state.bin"), cluster.directory))
+                    seconds_of_copy(meta.with_name("state.bin"), cluster.directory / "copy"))
 
 
 def measure(program: pathlib.Path, folder: pathlib.Path, mebibytes: int, rounds: int) -> list[Transfer]:
@@ -72,7 +62,7 @@ def measure(program: pathlib.Path, folder: pathlib.Path, mebibytes: int, rounds:
 def transfer_table(transfers: list[Transfer]) -> str:
     names = ("it has restored its old snapshot, and the transfer begins",
              "the follower has stored the snapshot", "it has restored it",
-             "for comparison, a copy of the file from the page cache", "a copy from the disk")
+             "for comparison, a copy of the file from the page cache")
     return table(("From the start of the follower until", "Seconds"),
                  [(name, f"{statistics.median(seconds):.2f}")
                   for name, seconds in zip(names, zip(*transfers, strict=True), strict=True)])
