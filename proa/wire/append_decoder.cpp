@@ -134,7 +134,8 @@ AppendEntriesRequestFrame AppendDecoder::take_frame() {
     auto block = std::make_shared<EntryBlock>();
     block->entries = std::move(entries_);
     block->owners = std::move(owned_);
-    block->owners.push_back(std::move(input_));
+    // Later requests must not count for the memory of this block too.
+    block->owners.push_back(input_.slice(0, at_));
     frame_.entries.entries = EntryView{std::move(block)};
   }
   return std::move(frame_);

@@ -131,6 +131,18 @@ TEST(RequestDecoder, DoesNotCopyEntries) {
   EXPECT_LE(first.data.data() + first.data.size(), bytes.data() + bytes.size());
 }
 
+// The log cache counts the owners of each block.
+TEST(RequestDecoder, GivesABlockOnlyTheBytesOfItsOwnRequest) {
+  const std::string one = text(encode(append_request(2, 10)));
+  RequestDecoder decoder;
+  const auto arrived = decoder.next(SharedBytes::copy_of(one + one + one));
+  ASSERT_TRUE(arrived && arrived->has_value());
+  const auto& request = std::get<AppendEntriesRequest>(std::get<Request>(*(*arrived)->message));
+  const std::vector<SharedBytes>& owners = request.entries.runs().front().block->owners;
+  ASSERT_EQ(owners.size(), 1U);
+  EXPECT_EQ(owners.front().size(), one.size());
+}
+
 // Refuses a large value before it has arrived.
 TEST(RequestDecoder, RefusesALargeRequestAndNamesTheSettingToRaise) {
   for (const char* announced :
