@@ -73,10 +73,14 @@ EntryView EntryView::sub(IndexRange range) const {
   PROA_ASSERT(first_index() <= range.first);
   PROA_ASSERT(range.last <= last_index());
   if (range.size() == size_) return *this;
-  for (const EntryRun& run : runs()) {
+  const auto is_before = [&](const EntryRun& run) {
+    return run.entries().back().index < range.first;
+  };
+  const EntryRun* const from = std::partition_point(runs_.begin(), runs_.end(), is_before);
+  for (const EntryRun& run : std::span{from, runs_.end()}) {
     const LogIndex first = run.entries().front().index;
     const LogIndex last = run.entries().back().index;
-    if (last < range.first || range.last < first) continue;
+    if (range.last < first) break;
     const std::uint64_t skip = std::max(first, range.first).value - first.value;
     const std::uint64_t keep = std::min(last, range.last).value - first.value + 1;
     chosen.append(EntryRun{.block = run.block,
