@@ -66,6 +66,7 @@ struct SendEntries {
   LogIndex commit = {};
   Generation generation = {};
   ReadRound round = {};
+  bool is_probe = false;  ///< it may be refused, so the driver sends only one request
   friend bool operator==(const SendEntries&, const SendEntries&) = default;
 };
 

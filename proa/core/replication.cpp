@@ -147,9 +147,9 @@ SendEntries Consensus::next_append(Leader& leader, const Progress& peer) const {
       .commit = commit_index_,
       .generation = peer.generation,
       .round = leader.reads.round_to_send(),
+      .is_probe = peer.mode == Progress::Mode::probe,
   };
-  // A probe may be refused, so it is only one request.
-  if (peer.mode == Progress::Mode::probe) {
+  if (append.is_probe) {
     append.entries.last = std::min(append.entries.last, before + options_.append_entries_max);
     if (peer.may_run_go() && peer.has_rejected)
       append.entries.last = std::min(append.entries.last, before + kGoProbeEntriesMax);

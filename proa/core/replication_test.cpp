@@ -38,7 +38,8 @@ TEST(Replication, BeginsWithAHeartbeatAndANoOp) {
                                                  .prev = {.term = {1}, .index = {2}},
                                                  .entries = {{3}, {3}},
                                                  .commit = {1},
-                                                 .generation = effects.entries_now[1].generation}));
+                                                 .generation = effects.entries_now[1].generation,
+                                                 .is_probe = true}));
   EXPECT_EQ(effects.write->append, (IndexRange{{3}, {3}})) << "and writes it meanwhile";
 }
 

@@ -20,7 +20,7 @@ proa_library(driver
           driver_installs_test.cpp driver_limits_test.cpp driver_restore_test.cpp driver_snapshots_test.cpp
           driver_slow_disk_test.cpp driver_test.cpp errors_test.cpp follower_order_test.cpp fsm_call_test.cpp fsm_restore_test.cpp
           fsm_snapshot_test.cpp hard_state_test.cpp header_check_test.cpp
-          inbox_test.cpp lane_task_test.cpp log_cache_test.cpp metrics_test.cpp pending_callers_test.cpp
+          inbox_test.cpp lane_task_test.cpp log_cache_test.cpp metrics_test.cpp peer_link_test.cpp pending_callers_test.cpp
           pending_entries_test.cpp proposal_batcher_test.cpp queries_test.cpp read_load_test.cpp
           round_gathering_test.cpp round_pausing_test.cpp round_splitting_test.cpp slow_writes_test.cpp
           snapshot_installer_test.cpp snapshot_pause_test.cpp snapshot_taker_test.cpp user_restore_test.cpp

@@ -1,5 +1,3 @@
-#include <algorithm>
-
 #include "proa/driver/driver_fixture_test.hpp"
 
 namespace proa::driver {
@@ -7,9 +5,6 @@ namespace {
 
 struct DriverWithLanes : DriverOfAServer {
   DriverWithLanes() : DriverOfAServer({.inline_percent = 0}) {}
-};
-struct DriverWithoutCache : DriverOfAServer {
-  DriverWithoutCache() : DriverOfAServer({.tail_cache_bytes_max = 0}) {}
 };
 struct DriverOfANewServer : DriverOfAServer {
   DriverOfANewServer() : DriverOfAServer({.log_is_new = true}) {}
@@ -354,124 +349,6 @@ TEST_F(DriverOfAServer, AnswersEveryRequestOfAnotherServerWhenItStops) {
   settle();
   EXPECT_TRUE(listener->failure.has_value());
   EXPECT_EQ(journal.take(), "save left refused");
-}
-
-// Once the peer answers, it gets all later entries together.
-TEST_F(DriverOfAServer, SendsAtMostTwoBurstsToAPeerThatDoesNotKeepUp) {
-  become_leader();
-  accept_append("c");
-  settle();
-  for (int round = 0; round < 4; ++round) {
-    propose();
-    settle();
-    accept_append("b");
-    settle();
-  }
-  std::string to_c;
-  for (const auto& waiting : transport->peers["c"]->append)
-    to_c += word_for(waiting.request) + " ";
-  EXPECT_EQ(to_c, "append3..3 append4..4 ");
-  accept_append("c");
-  settle();
-  EXPECT_EQ(word_for(transport->peers["c"]->append.back().request), "append5..6");
-}
-
-TEST_F(DriverWithoutCache, SendsMoreBurstsToAPeerThatCatchesUpFromTheLog) {
-  become_leader();
-  accept_append("c");
-  settle();
-  for (int round = 0; round < 7; ++round) {
-    propose(1, std::string(Config{}.append_bytes_max, 'x'));
-    settle();
-    accept_append("b");
-    settle();
-  }
-  accept_append("c");
-  settle();
-  EXPECT_EQ(transport->peers["c"]->append.size(), PeerLink::kBurstsFromLogMax);
-}
-
-TEST_F(DriverWithoutCache, ReadsEntriesFromTheLogThatTheCacheHasEvicted) {
-  become_leader();
-  propose();
-  settle();
-  accept_append("b");
-  settle();
-  journal.take();
-  answer("c", Channel::append,
-         AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
-  settle();
-  EXPECT_EQ(journal.take(), "read1..3 append1..3>c flush");
-}
-
-TEST_F(DriverWithoutCache, ReadsEntriesOnceThatWaitForTheWindow) {
-  become_leader();
-  transport->peers["c"]->window = 0;
-  answer("c", Channel::append,
-         AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
-  settle();
-  EXPECT_EQ(journal.take(), "read1..2");
-  transport->peers["c"]->window = 1;
-  runtime->loop().post([this] { transport->peers["c"]->writable(); });
-  settle();
-  EXPECT_EQ(journal.take(), "append1..2>c flush");
-}
-
-TEST_F(DriverWithoutCache, EncodesTheEntriesOfALogThatKeepsOnlyTheirFields) {
-  become_leader();
-  logs->keeps_fields_only = true;
-  answer("c", Channel::append,
-         AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
-  settle();
-  const Request& sent = transport->peers["c"]->append.back().request;
-  EXPECT_FALSE(std::get<AppendEntriesRequest>(sent).entries.front().head.empty());
-}
-
-TEST_F(DriverWithoutCache, StopsWhenItsLogCannotBeRead) {
-  become_leader();
-  logs->read_fails = true;
-  answer("c", Channel::append,
-         AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
-  settle();
-  ASSERT_TRUE(listener->failure.has_value());
-  EXPECT_EQ(listener->failure->detail, "the disk cannot be read");
-}
-
-TEST_F(DriverWithoutCache, SendsNoEntriesOnceItIsDeposedDuringARead) {
-  become_leader();
-  runtime->set_task_max(Lane::reader, std::chrono::milliseconds{60});
-  propose();
-  settle();
-  answer("c", Channel::append,
-         AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
-  settle();
-  ASSERT_NE(journal.take().find("read1"), std::string::npos);
-  answer("b", Channel::append, AppendEntriesReply{.term = {9}});
-  run_for(std::chrono::milliseconds{100});
-  ASSERT_EQ(listener->view.role, core::Role::follower);
-  EXPECT_EQ(journal.take(), "save");
-}
-
-// Entries are missing only if a snapshot covers them.
-TEST_F(DriverWithoutCache, TakesASnapshotForAPeerWhenItsEntriesAreMissingFromTheLog) {
-  become_leader();
-  logs->readable_from = {2};
-  answer("c", Channel::append,
-         AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
-  run_until([this] { return std::ranges::count(journal.words, "view") > 0; });
-  EXPECT_FALSE(listener->failure.has_value());
-}
-
-TEST_F(DriverOfAServer, SendsEntriesWhenTheWindowOfThePeerHasRoomAgain) {
-  become_leader();
-  transport->peers["b"]->window = 0;
-  propose();
-  settle();
-  EXPECT_EQ(journal.take(), "write3..3");
-  transport->peers["b"]->window = 1;
-  runtime->loop().post([this] { transport->peers["b"]->writable(); });
-  settle();
-  EXPECT_EQ(journal.take(), "append3..3>b flush");
 }
 
 }  // namespace

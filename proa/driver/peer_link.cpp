@@ -108,46 +108,52 @@ void PeerLink::step_failure(const core::Sent& sent, bool is_other_cluster) {
 void PeerLink::append(const core::SendEntries& entries) {
   waits_for_room_.reset();  // both are of an earlier generation
   reads_.reset();
-  EntryView unsent = std::exchange(unsent_, {});
-  const bool reads_log = entries.entries.first < around_.log_cache.first_index();
-  if (!may_send_burst(reads_log)) return wait_for_room(entries.generation);
-  if (std::optional<EntryView> view = around_.log_cache.view(entries.entries)) {
-    return send_burst(entries, std::move(*view));
+  const std::optional<EntryView> cached = around_.log_cache.view(entries.entries);
+  const bool is_read = unsent_.first_index() == entries.entries.first &&
+                       unsent_.last_index() <= entries.entries.last;
+  if (!is_read) unsent_ = {};
+  if (!may_send_burst(cached)) {
+    waits_for_room_ = entries.generation;  // until a burst is answered
+    return;
   }
-  const bool is_read = !unsent.empty() && unsent.first_index() == entries.entries.first &&
-                       unsent.last_index() <= entries.entries.last;
-  is_read ? send_read(entries, std::move(unsent)) : read(entries);
+  if (!cached) return is_read ? send_unsent(entries) : read(entries);
+  send_burst(entries, *cached);
 }
 
 /// While rounds overlap, a peer gets more bursts if it keeps pace: the earlier ones are under way.
-bool PeerLink::may_send_burst(bool reads_log) {
-  if (bursts_ < (reads_log ? kBurstsFromLogMax : kBurstsMax)) return true;
-  if (reads_log || bursts_ >= kDistantBurstsMax) return false;
+bool PeerLink::may_send_burst(const std::optional<EntryView>& cached) {
+  const bool catches_up = !cached || cached->encoded_bytes() >= kLargeBurstBytes;
+  if (bursts_ < (catches_up ? kCatchUpBurstsMax : kBurstsMax)) return true;
+  if (!cached || bursts_ >= kDistantBurstsMax) return false;
   if (around_.core.distant_round_trip() == Duration{}) return false;
   const Duration waited = parts_.runtime->now() - outstanding(Channel::append).front().sent.sent_at;
   return waited < 2 * around_.core.round_trip_to(id_);
 }
 
-void PeerLink::send_read(const core::SendEntries& entries, EntryView view) {
-  send_burst(entries, view);
-  if (waits_for_room_) unsent_ = std::move(view);
+void PeerLink::send_unsent(const core::SendEntries& entries) {
+  const EntryView view = std::exchange(unsent_, {});
+  unsent_ = view.sub({.first = next(send_burst(entries, view)), .last = view.last_index()});
 }
 
-/// Sends as many requests as the peer's window has room for.
-void PeerLink::send_burst(const core::SendEntries& entries, EntryView view) {
+/// Sends as many requests as the peer's window has room for. Returns the index before the rest.
+LogIndex PeerLink::send_burst(const core::SendEntries& entries, const EntryView& view) {
   LogPosition sent_up_to = entries.prev;
   std::size_t requests = 0;
-  while (requests == 0 || !view.empty()) {
-    EntryView part = view.prefix(parts_.append_entries_max, parts_.append_bytes_max);
+  while (requests == 0 || (!entries.is_probe && sent_up_to.index < view.last_index())) {
+    const LogIndex most = std::min(view.last_index(), sent_up_to.index + parts_.append_entries_max);
+    EntryView part = view.sub({.first = next(sent_up_to.index), .last = most})
+                         .prefix(SIZE_MAX, parts_.append_bytes_max);
     const LogPosition last =
         part.empty() ? sent_up_to
                      : LogPosition{.term = part.back().term, .index = part.last_index()};
     if (!transmit_append(entries, sent_up_to, std::move(part), last)) break;
     ++requests;
     sent_up_to = last;
-    view = view.sub({.first = next(last.index), .last = view.last_index()});
   }
-  if (requests == 0) return wait_for_room(entries.generation);
+  if (requests == 0) {
+    wait_for_room(entries.generation);
+    return sent_up_to.index;
+  }
   if (sent_up_to != entries.prev || outstanding(Channel::append).size() > kEmptyAppendsMax) {
     outstanding(Channel::append).back().ends_burst = true;
     ++bursts_;
@@ -155,6 +161,7 @@ void PeerLink::send_burst(const core::SendEntries& entries, EntryView view) {
   around_.turn.step(
       core::EntriesSent{.to = id_, .generation = entries.generation, .last = sent_up_to.index});
   if (sent_up_to.index < entries.entries.last) around_.turn.request_turn();
+  return sent_up_to.index;
 }
 
 bool PeerLink::transmit_append(const core::SendEntries& entries, LogPosition previous_entry,
@@ -179,11 +186,12 @@ void PeerLink::read(const core::SendEntries& entries) {
   const LogIndex in_memory = around_.log_cache.first_index();
   IndexRange range = entries.entries;
   if (range.first < in_memory) range.last = std::min(range.last, previous(in_memory));
+  range.last = std::min(range.last, entries.prev.index + kReadEntriesMax);
+  const std::size_t bytes_max =
+      entries.is_probe ? parts_.append_bytes_max : std::max(parts_.append_bytes_max, kReadBytesMax);
   around_.reader_lane.post(lane_task(
       parts_.runtime,
-      [logs = parts_.logs, range, bytes_max = parts_.append_bytes_max] {
-        return logs->read(range, bytes_max);
-      },
+      [logs = parts_.logs, range, bytes_max] { return logs->read(range, bytes_max); },
       [weak = weak_from_this(), entries](Result<EntryView> view) {
         if (const auto self = weak.lock()) self->on_read(entries, std::move(view));
       }));
@@ -193,7 +201,10 @@ void PeerLink::read(const core::SendEntries& entries) {
 void PeerLink::on_read(const core::SendEntries& entries, Result<EntryView> view) {
   if (peer_ == nullptr || reads_ != entries.generation) return;
   reads_.reset();
-  if (view) return send_read(entries, wire::with_encoded_form(*std::move(view)));
+  if (view) {
+    unsent_ = wire::with_encoded_form(*std::move(view));
+    return send_unsent(entries);
+  }
   if (view.error().code != Errc::log_not_found) {
     return around_.turn.stop_after(std::move(view).error());
   }
@@ -209,7 +220,7 @@ void PeerLink::on_burst_end() {
 /// The append is tried again when a burst is answered or the peer's window has room.
 void PeerLink::wait_for_room(core::Generation generation) {
   waits_for_room_ = generation;
-  if (bursts_ >= kBurstsMax || std::exchange(asked_for_room_, true)) return;
+  if (std::exchange(asked_for_room_, true)) return;
   peer_->when_writable(Channel::append, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;
@@ -225,6 +236,7 @@ void PeerLink::retry_append() {
 }
 
 void PeerLink::send_snapshot(const core::SendSnapshot& snapshot) {
+  unsent_ = {};
   snapshot_sender_ = std::make_shared<SnapshotSender>(
       SnapshotSenderParts{.runtime = parts_.runtime,
                           .snapshots = parts_.snapshots,

@@ -38,9 +38,13 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   static constexpr std::size_t kBurstsMax = 2;
   /// The same for distant servers: the open rounds, and after each a request with its commit.
   static constexpr std::size_t kDistantBurstsMax = 2 * ProposalBatcher::kOpenRoundsMax;
-  /// A read of the log fills one request. With fewer of them under way than fit into the window, a
-  /// peer would never catch up with those that get whole rounds.
-  static constexpr std::size_t kBurstsFromLogMax = 4;
+  /// The same for a peer that catches up: its next entries are only in the log, or have
+  /// kLargeBurstBytes. It needs more for each sync than the others, so these must fill its window.
+  static constexpr std::size_t kCatchUpBurstsMax = 8;
+  static constexpr std::size_t kLargeBurstBytes = std::size_t{1} << 20;
+  /// A read of the log takes about as many turns as a round, so it must be larger than a round.
+  static constexpr std::size_t kReadBytesMax = std::size_t{4} << 20;
+  static constexpr std::size_t kReadEntriesMax = 16384;  ///< limits the memory of small entries
   /// Up to this many open requests, one without entries is no burst. A distant peer has several of
   /// them open at any time, and entries must not wait for those.
   static constexpr std::size_t kEmptyAppendsMax = 8;
@@ -85,13 +89,13 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void step_reply(const core::Sent& sent, Reply reply);
   void step_failure(const core::Sent& sent, bool is_other_cluster = false);
   void on_burst_end();
-  void send_burst(const core::SendEntries& entries, EntryView view);
-  void send_read(const core::SendEntries& entries, EntryView view);
+  LogIndex send_burst(const core::SendEntries& entries, const EntryView& view);
+  void send_unsent(const core::SendEntries& entries);
   bool transmit_append(const core::SendEntries& entries, LogPosition previous_entry, EntryView part,
                        LogPosition last);
   void read(const core::SendEntries& entries);
   void on_read(const core::SendEntries& entries, Result<EntryView> view);
-  bool may_send_burst(bool reads_log);
+  bool may_send_burst(const std::optional<EntryView>& cached);
   void wait_for_room(core::Generation generation);
   void retry_append();
   std::deque<Outstanding>& outstanding(Channel channel) {
@@ -111,7 +115,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::size_t bursts_ = 0;                          ///< without all their replies
   std::optional<core::Generation> waits_for_room_;  ///< an append of this generation
   std::optional<core::Generation> reads_;           ///< the reader lane reads for this generation
-  EntryView unsent_ = {};  ///< read from the log for the append that waits for room
+  EntryView unsent_ = {};  ///< read from the log; the window had no room for them
   bool asked_for_room_ = false;
   bool refuses_ = false;  ///< the last request was refused, and the reason is in the log
 };

@@ -127,6 +127,7 @@ TEST_F(NetInbounds, CloseAConnectionOfProasOwnProtocol) {
 }
 
 TEST_F(NetInbounds, ReadAheadOfTheRepliesWithinTheLimitOfRequests) {
+  restart({.read_ahead_requests = 16});
   Client go = client();
   std::string requests;
   for (int i = 0; i < 20; ++i)
@@ -153,6 +154,7 @@ TEST_F(NetInbounds, ReadAheadOfTheRepliesWithinTheLimitOfBytes) {
 }
 
 TEST_F(NetInbounds, StopReadingFromAPeerThatDoesNotReadItsReplies) {
+  restart({.read_ahead_requests = 16});
   network.on_open = [](hand::Wire& wire) { wire.reply.capacity = 100; };
   Client go = client();
   std::string requests;

@@ -45,11 +45,15 @@ struct NetOptions {
   Duration redial_first = std::chrono::milliseconds{10};
   Duration redial_last = std::chrono::milliseconds{500};
 
-  std::size_t window_bytes = std::size_t{4} << 20;  ///< unanswered requests of a channel
+  /// Unanswered requests of a channel. A round of commands has about 3 MiB at most. A follower
+  /// catches up under such a load only if this limit and its read-ahead allow several rounds.
+  std::size_t window_bytes = std::size_t{16} << 20;
 
-  std::size_t connections_max = 256;     ///< accepted; beyond it the longest idle one is closed
-  std::size_t read_ahead_requests = 16;  ///< received and unanswered, per connection
-  std::size_t read_ahead_bytes = std::size_t{4} << 20;
+  std::size_t connections_max = 256;      ///< accepted; beyond it the longest idle one is closed
+  std::size_t read_ahead_requests = 256;  ///< received and unanswered, per connection
+  /// Keep it a round below Config::tail_cache_bytes_max. Otherwise these requests displace entries
+  /// that the state machine has yet to apply, and it reads them from the disk.
+  std::size_t read_ahead_bytes = std::size_t{12} << 20;
   /// hashicorp/raft has no limit. By default it sends up to 64 entries at once, whatever their
   /// size.
   std::size_t request_bytes_max = std::size_t{8} << 30;
