@@ -45,16 +45,19 @@ def write(file: io.FileIO, pages: memoryview) -> None:
         raise OSError("the disk of the benchmark is full; name another one with --data")
 
 
-def seconds_of_copy(source: pathlib.Path, target: pathlib.Path) -> float:
-    """From the page cache, with one sync. The copy lacks the last bytes, which do not fill a huge page."""
+def seconds_of_copy(source: pathlib.Path, target: pathlib.Path, is_cached: bool = True) -> float:
+    """With one sync. The copy lacks the last bytes, which do not fill a huge page."""
     pages = huge_pages(HUGE_PAGE_BYTES)
     with io.FileIO(source) as old, create_direct(target) as new:
-        while old.readinto(pages):
+        os.posix_fadvise(old.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        while is_cached and old.readinto(pages):
             pass
         old.seek(0)
         began = time.monotonic()
         while old.readinto(pages) == len(pages):
             write(new, pages)
+            if not is_cached:  # as a leader does: fresh pages can be slow
+                os.posix_fadvise(old.fileno(), old.tell() - len(pages), len(pages), os.POSIX_FADV_DONTNEED)
         os.fsync(new.fileno())
         took = time.monotonic() - began
     target.unlink()

@@ -19,11 +19,12 @@ VALUE_BYTES = 1 << 20
 
 
 class Transfer(NamedTuple):
-    """Seconds since the start of the follower, and those of the copy."""
+    """Seconds since the start of the follower, and those of the copies."""
 
     begun: float
     stored: float
     restored: float
+    copied_from_disk: float
     copied: float
 
 
@@ -41,8 +42,9 @@ def one_transfer(cluster: Cluster, leader: str, follower: str) -> Transfer:
     process.wait_line("restored a snapshot up to")
     restored = time.time()
     meta = max(cluster.member(follower).data.glob("snapshots/*/meta.json"), key=lambda at: at.stat().st_mtime)
+    files = meta.with_name("state.bin"), cluster.directory / "copy"
     return Transfer(begun - started, meta.stat().st_mtime - started, restored - started,
-                    seconds_of_copy(meta.with_name("state.bin"), cluster.directory / "copy"))
+                    seconds_of_copy(*files, is_cached=False), seconds_of_copy(*files))
 
 
 def measure(program: pathlib.Path, folder: pathlib.Path, mebibytes: int, rounds: int) -> list[Transfer]:
@@ -62,6 +64,7 @@ def measure(program: pathlib.Path, folder: pathlib.Path, mebibytes: int, rounds:
 def transfer_table(transfers: list[Transfer]) -> str:
     names = ("it has restored its old snapshot, and the transfer begins",
              "the follower has stored the snapshot", "it has restored it",
+             "for comparison, a copy of the file from the disk",
              "for comparison, a copy of the file from the page cache")
     return table(("From the start of the follower until", "Seconds"),
                  [(name, f"{statistics.median(seconds):.2f}")
