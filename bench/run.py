@@ -7,11 +7,11 @@
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, peak, core, tenfold,
 loads, tail, server, commands, setups, distance, disks, batches, pipeline, etcd, pauses, bursts, start,
-restart, memory, restores, transfer and failover.
+restart, memory, restores, catchup, transfer and failover.
 Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
 --docs also writes tables, bars and a plot to docs/. The second line of options is for writes, machine and
-peak; --against also measures the programs of another build, for writes, commands, setups, distance, disks
-and batches.
+peak; --against also measures the programs of another build, for writes, commands, setups, distance, disks,
+batches and catchup.
 The exit status is 1 only if a command failed.
 """
 
@@ -24,6 +24,7 @@ import tempfile
 import batches
 import beside_etcd
 import bursts
+import catch_up
 import core_alone
 import distance
 import failover
@@ -278,6 +279,15 @@ def measure_restores(arguments):
     return [restores.restores_table(steps)], restores.restores_bars(steps)
 
 
+def measure_catch_up(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    if why := memory.missing():
+        return [f"Catching up is skipped: {why}"], []
+    tests, rounds = (catch_up.QUICK, 1) if arguments.quick else (catch_up.MISSED, 5)
+    with folder_for(arguments, "catchup") as folder:
+        return [f"Medians of {rounds} runs:",
+                catch_up.measure(builds_of(arguments), folder, tests, rounds)], []
+
+
 def measure_transfer(arguments):
     mebibytes = 16 if arguments.quick else 512
     with folder_for(arguments, "transfer") as folder:
@@ -299,7 +309,7 @@ PARTS = {"writes": measure_writes, "machine": measure_machine, "peak": measure_p
          "disks": measure_disks, "batches": measure_batches, "pipeline": measure_pipeline,
          "etcd": measure_etcd, "pauses": measure_pauses, "bursts": measure_bursts, "start": measure_start,
          "restart": measure_restart, "memory": measure_memory, "restores": measure_restores,
-         "transfer": measure_transfer, "failover": measure_failover}
+         "catchup": measure_catch_up, "transfer": measure_transfer, "failover": measure_failover}
 
 
 def parse_arguments():
