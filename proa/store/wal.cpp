@@ -26,8 +26,8 @@ void drop_read_pages(const store::BatchPlace& place, std::uint64_t body_bytes) {
 }  // namespace
 
 struct Wal::Shared : store::WalShared {
-  void keep(std::uint64_t sequence, const EntryView& batch) {
-    partly_read.with([&](auto& batches) { batches.keep(sequence, batch); });
+  void keep(store::StoredEntries batch) {
+    partly_read.with([&](auto& batches) { batches.keep(std::move(batch)); });
   }
 
   Guarded<store::PartlyReadBatches> partly_read;
@@ -227,15 +227,14 @@ Result<EntryView> Wal::read_once(IndexRange range, std::size_t bytes_max) const 
     if (places.empty() || cuts.value_or(cuts_now) != cuts_now) break;
     cuts = cuts_now;
     for (const store::BatchPlace& place : places) {
-      PROA_TRY(const EntryView batch, read_place(place));
+      PROA_TRY(store::StoredEntries batch, read_place(place));
       const IndexRange wanted{std::max(range.first, place.live.first),
                               std::min(range.last, place.live.last)};
-      const EntryView part = batch.sub(wanted);
       const std::size_t room = bytes_max - std::min(bytes_max, entries.encoded_bytes());
-      const EntryView fitting = part.prefix(SIZE_MAX, room);
+      PROA_TRY(const EntryView fitting, batch.decode(*place.segment, wanted, room));
       if (entries.empty() || fitting.encoded_bytes() <= room) entries.append(fitting);
       if (entries.last_index() < place.live.last) {
-        shared_->keep(place.batch, batch);
+        shared_->keep(std::move(batch));
         return entries;
       }
       range.first = next(entries.last_index());
@@ -246,10 +245,9 @@ Result<EntryView> Wal::read_once(IndexRange range, std::size_t bytes_max) const 
   return fail(Errc::log_not_found, "entry " + to_string(range.first) + " is not in the log");
 }
 
-Result<EntryView> Wal::read_place(const store::BatchPlace& place) const {
-  EntryView kept =
-      shared_->partly_read.with([&](auto& batches) { return batches.take(place.batch); });
-  if (!kept.empty()) return kept;
+Result<store::StoredEntries> Wal::read_place(const store::BatchPlace& place) const {
+  auto kept = shared_->partly_read.with([&](auto& batches) { return batches.take(place.batch); });
+  if (kept) return *std::move(kept);
   const store::Segment& segment = *place.segment;
   PROA_TRY(store::FoundBatch batch, store::read_batch(segment, place.offset));
   const bool is_expected_batch =
@@ -264,7 +262,7 @@ Result<EntryView> Wal::read_place(const store::BatchPlace& place) const {
                                    ": the batch does not match its checksum");
   }
   if (place.live.last <= shared_->last_at_open) drop_read_pages(place, batch.header.bytes);
-  return store::decode_entries(segment, place.offset, std::move(batch));
+  return store::StoredEntries{place.offset, std::move(batch)};
 }
 
 WalCounters Wal::counters() const {

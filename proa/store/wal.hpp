@@ -10,7 +10,8 @@ namespace proa {
 
 namespace store {
 struct BatchPlace;
-}
+class StoredEntries;
+}  // namespace store
 
 struct WalOptions {
   static constexpr std::uint64_t kSegmentBytesMin = std::uint64_t{64} << 10;
@@ -75,7 +76,7 @@ class Wal final : public LogStore {
   Result<void> recycle_all();
   Result<bool> write_one_footer();
   Result<EntryView> read_once(IndexRange range, std::size_t bytes_max) const;
-  Result<EntryView> read_place(const store::BatchPlace& place) const;
+  Result<store::StoredEntries> read_place(const store::BatchPlace& place) const;
 
   std::shared_ptr<FileSystem> files_;
   std::string directory_;

@@ -231,6 +231,13 @@ TEST_F(WalDamage, RefusesABatchThatBelongsElsewhere) {
   longer.back() = {};
   put(other, longer);
   EXPECT_TRUE(contains(refusal(), "an entry cannot be decoded")) << refusal();
+  other = fitting;
+  other.count = 2;
+  put(other, body);
+  EXPECT_TRUE(contains(refusal(), "the entries do not fill the batch")) << refusal();
+  other.count = UINT64_MAX;
+  put(other, body);
+  EXPECT_TRUE(contains(refusal(), "names other entries")) << refusal();
 }
 
 TEST_F(WalDamage, RefusesASegmentThatBelongsElsewhere) {

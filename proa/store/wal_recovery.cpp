@@ -255,7 +255,8 @@ Result<bool> Recovery::scan_batch() {
   }
   if (!continues(batch)) return end_of_log(batch);
 
-  PROA_TRY(const EntryView entries, decode_entries(segment(), tail.end, batch));
+  StoredEntries stored{tail.end, batch};
+  PROA_TRY(const EntryView entries, stored.decode(segment(), stored.range(), SIZE_MAX));
   auto summary = wire::summarize(entries, previous(batch.header.first_index));
   if (!summary) return corrupt(tail.end, summary.error().detail);
   const BatchRecord record{.kind = batch.header.kind,

@@ -7,8 +7,6 @@
 #include "proa/base/checksum.hpp"
 #include "proa/store/detail/directory.hpp"
 #include "proa/store/detail/wal_records.hpp"
-#include "proa/wire/entry_codec.hpp"
-#include "proa/wire/short_entries.hpp"
 
 namespace proa::store {
 namespace {
@@ -121,24 +119,30 @@ Result<FoundBatch> read_batch(const Segment& segment, std::uint64_t offset) {
   return found;
 }
 
-Result<EntryView> decode_entries(const Segment& segment, std::uint64_t offset, FoundBatch batch) {
+StoredEntries::StoredEntries(std::uint64_t offset, FoundBatch batch)
+    : offset_(offset),
+      batch_(batch.header.batch),
+      range_{.first = batch.header.first_index,
+             .last = previous(batch.header.first_index + batch.header.count)},
+      reader_(std::move(batch.body), range_.first) {
   PROA_ASSERT(batch.whole);
-  if (batch.header.count == 0) return EntryView{};
-  const std::string index = "entry " + to_string(batch.header.first_index);
-  const auto expanded = wire::expand(batch.body, batch.header.first_index);
-  if (!expanded) return corrupt(segment, offset, index + ": " + expanded.error().detail);
-  // With body, expansion and entries at once, glibc would return the memory of each large batch to
-  // the kernel, and the next one would need fresh pages.
-  batch.body = {};
-  auto decoded = wire::decode_block(*expanded, batch.header.count);
-  if (!decoded) return corrupt(segment, offset, index + ": " + decoded.error().detail);
-  if (!decoded->has_value() || (*decoded)->bytes != expanded->size()) {
-    return corrupt(segment, offset, index + ": the entries do not fill the batch");
-  }
-  EntryView entries((*decoded)->block);
-  if (entries.first_index() != batch.header.first_index) {
-    return corrupt(segment, offset, index + ": the batch begins with another entry");
-  }
+}
+
+Result<EntryView> StoredEntries::decode(const Segment& segment, IndexRange wanted,
+                                        std::size_t bytes_max) {
+  if (range_.first == next(range_.last)) return EntryView{};  // a batch without entries
+  const auto refuse = [&](const std::string& why) {
+    return corrupt(segment, offset_, "entry " + to_string(wanted.first) + ": " + why);
+  };
+  if (wanted.empty() || wanted.first < range_.first || range_.last < wanted.last)
+    return refuse("the header of the batch names other entries");
+  // One more entry than the batch has, so that the reader reports what follows the last one.
+  if (wanted.last == range_.last) wanted.last = next(wanted.last);
+  Result<EntryView> entries = reader_.read(wanted, bytes_max);
+  if (!entries) return refuse(entries.error().detail);
+  const LogIndex last = entries->last_index();
+  if (entries->empty() || (reader_.at_end() ? last != range_.last : range_.last <= last))
+    return refuse("the entries do not fill the batch");
   return entries;
 }
 

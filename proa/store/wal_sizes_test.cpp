@@ -356,6 +356,18 @@ TEST_F(WalSizes, ReadABatchOnceThatIsReadInParts) {
   EXPECT_FALSE(log_->read(all, SIZE_MAX)) << "it is not kept after its last entry was read";
 }
 
+TEST_F(WalSizes, DecodeOnlyThePartOfABatchThatIsRead) {
+  start();
+  const EntryView entries = commands(1, 300, 10);
+  ASSERT_TRUE(log_->write({.entries = entries}));
+  for (const std::uint64_t first : {1U, 11U, 291U, 101U}) {
+    const IndexRange range{{first}, {first + 9}};
+    const EntryView part = log_->read(range, SIZE_MAX).value();
+    EXPECT_TRUE(part == entries.sub(range)) << first;
+    EXPECT_EQ(part.runs().front().block->entries.size(), 10U) << first;
+  }
+}
+
 TEST_F(WalSizes, ReadABatchOnceForEachOfFourFollowers) {
   start();
   for (std::uint64_t batch = 0; batch < 5; ++batch)

@@ -1,6 +1,8 @@
 #include "proa/wire/short_entries.hpp"
 
-#include <optional>
+#include <algorithm>
+#include <type_traits>
+#include <utility>
 
 #include "proa/wire/buffer_writer.hpp"
 #include "proa/wire/entry_codec.hpp"
@@ -18,13 +20,6 @@ constexpr std::string_view kBetweenDataAndIndex =
     "Index";
 constexpr std::size_t kAfterIndexMax = 32;  // limits what one short entry expands to
 constexpr std::size_t kStringHeadMax = 3;
-
-/// An entry in the usual form, without extensions.
-struct Parts {
-  ByteView before_data;
-  ByteView data;  ///< with its msgpack head
-  ByteView after_index;
-};
 
 /// The fixstr or str 16 at the start of `bytes`, with its head. Empty: there is no complete one.
 ByteView string_at(ByteView bytes) {
@@ -84,23 +79,23 @@ bool skip_number(ByteView& bytes, std::uint64_t value) {
   return skip(bytes, {&only, 1});
 }
 
-/// Looks only at the bytes, so that shorten() and expand() find the same parts.
-std::optional<Parts> parts_of(ByteView entry, LogIndex index) {
+/// Looks only at the bytes, so that shorten() and ShortenedReader find the same parts.
+std::optional<EntryParts> parts_of(ByteView entry, LogIndex index) {
   if (entry.size() <= kBeforeData) return std::nullopt;
   const ByteView data = string_at(entry.subspan(kBeforeData));
   ByteView rest = entry.subspan(kBeforeData + data.size());
   const bool is_usual = !data.empty() && skip(rest, view_of(kBetweenDataAndIndex)) &&
                         skip_number(rest, index.value) && rest.size() <= kAfterIndexMax;
   if (!is_usual) return std::nullopt;
-  return Parts{.before_data = entry.first(kBeforeData), .data = data, .after_index = rest};
+  return EntryParts{.before_data = entry.first(kBeforeData), .data = data, .after_index = rest};
 }
 
-std::optional<Parts> parts_of(const Entry& entry) {
+std::optional<EntryParts> parts_of(const Entry& entry) {
   const bool is_one_piece = !entry.data_apart && entry.tail.empty();
   return is_one_piece ? parts_of(entry.head, entry.index) : std::nullopt;
 }
 
-bool are_alike(const Parts& a, const Parts& b) {
+bool are_alike(const EntryParts& a, const EntryParts& b) {
   return same(a.before_data.first<kBeforeData>(), b.before_data.first<kBeforeData>()) &&
          same(a.after_index, b.after_index);
 }
@@ -121,38 +116,90 @@ void add(ShortenedEntries& to, ByteView bytes) {
   to.pieces.back() = {to.pieces.back().data(), to.pieces.back().size() + bytes.size()};
 }
 
-/// Counts what a BufferWriter would write.
+Failure undecodable(const std::string& why) {
+  return fail(Errc::protocol_error, "an entry cannot be decoded: " + why);
+}
+
+/// Only its head tells where an entry ends, so the processor would wait for each one in turn.
+void prefetch_ahead(ByteView rest, std::size_t passed) {
+  constexpr std::size_t kDistance = 2048;
+  constexpr std::size_t kCacheLine = 64;
+  const std::size_t end = std::min(kDistance + passed, rest.size());
+  for (std::size_t at = kDistance; at < end; at += kCacheLine)
+    __builtin_prefetch(&rest[at]);
+}
+
+/// Counts the encoded bytes of as many entries as fit.
 struct ByteCounter {
-  void put(ByteView part) { bytes += part.size(); }
-  void number(std::uint64_t value) { bytes += number_size(value); }
+  bool on_whole(ByteView entry) { return add(entry.size()); }
+  bool on_short(const EntryParts& pattern, ByteView string, LogIndex index) {
+    return add(kBeforeData + string.size() + kBetweenDataAndIndex.size() +
+               number_size(index.value) + pattern.after_index.size());
+  }
+  bool add(std::size_t entry_bytes) {
+    if (bytes > 0 && bytes + entry_bytes > bytes_max) return false;
+    bytes += entry_bytes;
+    return true;
+  }
+
+  std::size_t bytes_max = SIZE_MAX;
   std::size_t bytes = 0;
 };
 
-template <class Writer>
-Result<void> write_expanded(ByteView shortened, LogIndex index, Writer& out) {
-  std::optional<Parts> pattern;
-  std::vector<Entry> whole;
-  for (MsgpackReader in{shortened}; !in.rest().empty(); index = next(index)) {
-    const ByteView data = pattern ? string_at(in.rest()) : ByteView{};
-    if (!data.empty()) {
-      in.advance(data.size());
-      out.put(pattern->before_data.first<kBeforeData>());
-      out.put(data);
-      out.put(view_of(kBetweenDataAndIndex));
-      out.number(index.value);
-      out.put(pattern->after_index);
-      continue;
-    }
-    whole.clear();
-    if (!read_entry(in, whole)) {
-      return fail(Errc::protocol_error, "an entry cannot be decoded: " +
-                                            (in.incomplete() ? "it is incomplete" : in.error()));
-    }
-    out.put(whole.front().head);
-    pattern = parts_of(whole.front().head, index);
-  }
-  return {};
+/// The bytes of a string that string_at() has found.
+ByteView without_head(ByteView string) {
+  return string.subspan(string[0] == std::byte{0xda} ? kStringHeadMax : 1);
 }
+
+/// Adds entries to a block that has reserved their memory. With a buffer it writes their encoded
+/// form there. Without one all of them must be whole, and stay where they are.
+class BlockFiller {
+ public:
+  BlockFiller(EntryBlock& block, std::byte* buffer) : block_(block), out_(buffer) {}
+
+  bool on_whole(ByteView entry) {
+    const std::byte* const begin = out_.at();
+    if (begin == nullptr) return decode(entry);
+    out_.put(entry);
+    return decode({begin, out_.at()});
+  }
+
+  bool on_short(const EntryParts& pattern, ByteView string, LogIndex index) {
+    const std::byte* const begin = out_.at();
+    out_.put(pattern.before_data.first<kBeforeData>());
+    out_.put(string);
+    out_.put(view_of(kBetweenDataAndIndex));
+    out_.number(index.value);
+    out_.put(pattern.after_index);
+    const ByteView head{begin, out_.at()};
+    if (like_ == nullptr) return decode(head) && block_.entries.back().index == index;
+    const std::size_t data_bytes = without_head(string).size();
+    Entry& entry = block_.entries.emplace_back(*like_);
+    entry.index = index;
+    entry.data = head.subspan(kBeforeData + string.size() - data_bytes, data_bytes);
+    entry.head = head;
+    return true;
+  }
+
+ private:
+  bool decode(ByteView head) {
+    MsgpackReader in{head};
+    if (!read_entry(in, block_.entries)) return false;
+    for (SharedBytes& bytes : in.take_owned())
+      block_.owners.push_back(std::move(bytes));
+    const Entry& entry = block_.entries.back();
+    // Another encoder may have put a different field at the place of Data.
+    const ByteView string = string_at(head.subspan(std::min(kBeforeData, head.size())));
+    const bool is_data = !string.empty() && without_head(string).data() == entry.data.data() &&
+                         without_head(string).size() == entry.data.size();
+    like_ = is_data ? &entry : nullptr;
+    return entry.head.size() == head.size();
+  }
+
+  EntryBlock& block_;
+  BufferWriter out_;
+  const Entry* like_ = nullptr;  ///< differs from the next short entry only in index and data
+};
 
 }  // namespace
 
@@ -164,10 +211,10 @@ Result<void> write_expanded(ByteView shortened, LogIndex index, Writer& out) {
     entries.for_each_piece([&](ByteView piece) { add(result, piece); });
     return result;
   }
-  std::optional<Parts> pattern;
+  std::optional<EntryParts> pattern;
   std::byte* unused = nullptr;  // of result.strings
   entries.for_each([&](const Entry& entry) {
-    const std::optional<Parts> parts = parts_of(entry);
+    const std::optional<EntryParts> parts = parts_of(entry);
     if (!parts || !pattern || !are_alike(*parts, *pattern)) {
       pattern = parts;
       add(result, entry.head);
@@ -186,15 +233,66 @@ Result<void> write_expanded(ByteView shortened, LogIndex index, Writer& out) {
   return result;
 }
 
+ShortenedReader::ShortenedReader(SharedBytes shortened, LogIndex first)
+    : shortened_(std::move(shortened)), first_(first), place_{.index = first} {}
+
+/// Visits the entries before `end` until the visitor refuses one. Returns where it has stopped.
+template <class Visitor>
+[[gnu::flatten]] auto ShortenedReader::walk(Place from, LogIndex end, Visitor& visitor) const
+    -> Result<Place> {
+  const ByteView all = shortened_;
+  std::vector<Entry> whole;
+  for (; from.offset < all.size() && from.index != end; from.index = next(from.index)) {
+    const ByteView rest = all.subspan(from.offset);
+    if (const ByteView string = from.pattern ? string_at(rest) : ByteView{}; !string.empty()) {
+      if constexpr (std::is_same_v<Visitor, ByteCounter>) prefetch_ahead(rest, string.size());
+      if (!visitor.on_short(*from.pattern, string, from.index)) break;
+      from.offset += string.size();
+      continue;
+    }
+    MsgpackReader in{all};
+    in.advance(from.offset);
+    whole.clear();
+    if (!read_entry(in, whole))
+      return undecodable(in.incomplete() ? "it is incomplete" : in.error());
+    if (whole.front().index != from.index) {
+      return undecodable("it has index " + to_string(whole.front().index) + " instead of " +
+                         to_string(from.index));
+    }
+    if (!visitor.on_whole(whole.front().head)) break;
+    from.offset = in.position();
+    from.pattern = parts_of(whole.front().head, from.index);
+  }
+  return from;
+}
+
+Result<EntryView> ShortenedReader::read(IndexRange range, std::size_t bytes_max) {
+  PROA_ASSERT(first_ <= range.first);
+  ByteCounter skipped;
+  const Place start = range.first < place_.index ? Place{.index = first_} : place_;
+  PROA_TRY(const Place begin, walk(start, range.first, skipped));
+  ByteCounter counter{.bytes_max = bytes_max};
+  PROA_TRY(place_, walk(begin, next(range.last), counter));
+
+  auto block = std::make_shared<EntryBlock>();
+  block->entries.reserve(place_.index.value - begin.index.value);
+  std::shared_ptr<std::byte[]> buffer;
+  if (counter.bytes == place_.offset - begin.offset) {
+    block->owners.push_back(shortened_);
+  } else {
+    buffer = std::make_shared_for_overwrite<std::byte[]>(counter.bytes);
+    block->owners.emplace_back(buffer, ByteView{buffer.get(), counter.bytes});
+  }
+  BlockFiller filler{*block, buffer.get()};
+  PROA_TRY(const Place filled, walk(begin, place_.index, filler));
+  if (filled.index != place_.index) return undecodable("it does not fit its pattern");
+  return EntryView{std::move(block)};
+}
+
 Result<SharedBytes> expand(const SharedBytes& shortened, LogIndex first) {
-  ByteCounter counter;
-  PROA_TRY(write_expanded(shortened, first, counter));
-  if (counter.bytes == shortened.size()) return shortened;
-  auto buffer = std::make_shared_for_overwrite<std::byte[]>(counter.bytes);
-  BufferWriter out{buffer.get()};
-  PROA_TRY(write_expanded(shortened, first, out));
-  const ByteView written{buffer.get(), counter.bytes};
-  return SharedBytes{std::move(buffer), written};
+  ShortenedReader reader{shortened, first};
+  PROA_TRY(const EntryView all, reader.read({first, first + shortened.size()}, SIZE_MAX));
+  return all.empty() ? shortened : all.runs().front().block->owners.front();
 }
 
 }  // namespace proa::wire

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "proa/base/result.hpp"
@@ -22,7 +23,44 @@ struct ShortenedEntries {
 /// mean size is kDataApartMin or more: the copies would cost more than they save.
 ShortenedEntries shorten(const EntryView& entries, std::size_t saving_min = 1);
 
-/// Returns exactly the encoded entries that shorten() was given; the first has the index `first`.
+/// An entry in the usual form, without extensions.
+struct EntryParts {
+  ByteView before_data = {};
+  ByteView data = {};  ///< with its msgpack head
+  ByteView after_index = {};
+};
+
+/// Decodes the result of shorten() a part at a time. A small part stays in the processor's cache
+/// until it is used. The entries have exactly the bytes that shorten() was given. Threads: one at a
+/// time.
+class ShortenedReader {
+ public:
+  /// `first`: the index of the first entry.
+  ShortenedReader(SharedBytes shortened, LogIndex first);
+
+  /// Returns the entries of `range` that exist, up to `bytes_max` encoded bytes but at least one.
+  /// They are no copy if all of them are whole. A read that does not begin where the last one ended
+  /// walks over the entries before it. Errors: protocol_error.
+  Result<EntryView> read(IndexRange range, std::size_t bytes_max);
+  /// Whether the last read has reached the end of the bytes.
+  bool at_end() const { return place_.offset == shortened_.size(); }
+
+ private:
+  /// The beginning of an entry.
+  struct Place {
+    std::size_t offset = 0;
+    LogIndex index = {};
+    std::optional<EntryParts> pattern = {};
+  };
+  template <class Visitor>
+  Result<Place> walk(Place from, LogIndex end, Visitor& visitor) const;
+
+  SharedBytes shortened_;
+  LogIndex first_;
+  Place place_;
+};
+
+/// Returns the encoded entries that shorten() was given; the first has the index `first`.
 /// Errors: protocol_error.
 Result<SharedBytes> expand(const SharedBytes& shortened, LogIndex first);
 

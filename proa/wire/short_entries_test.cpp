@@ -170,5 +170,75 @@ TEST(ShortEntries, RandomEntriesComeBackByteForByte) {
   }
 }
 
+TEST(ShortenedReader, RandomPartsAreThoseOfTheEntries) {
+  Random random{2};
+  for (int round = 0; round < 300; ++round) {
+    const EntryView entries = random_entries(random);
+    ShortenedReader reader{SharedBytes::take(in_log(entries)), entries.first_index()};
+    IndexRange range{entries.first_index(), entries.last_index()};
+    for (int reads = 0; reads < 10; ++reads) {
+      if (entries.last_index() < range.first || random.percent(40))
+        range.first = entries.first_index() + random.below(entries.size());
+      range.last = {random.between(range.first.value, entries.last_index().value)};
+      const std::size_t bytes_max = random.percent(50) ? SIZE_MAX : random.below(600);
+      const EntryView expected = entries.sub(range).prefix(SIZE_MAX, bytes_max);
+      const EntryView part = reader.read(range, bytes_max).value();
+      ASSERT_TRUE(part == expected) << round;
+      ASSERT_EQ(on_wire(part), on_wire(expected)) << round;
+      ASSERT_EQ(reader.at_end(), part.last_index() == entries.last_index()) << round;
+      range.first = next(part.last_index());
+    }
+  }
+}
+
+TEST(ShortenedReader, APartHoldsOnlyItsOwnBytes) {
+  const EntryView entries = encode(commands({1}, std::vector<std::string>(100, "a")));
+  ShortenedReader reader{SharedBytes::take(in_log(entries)), {1}};
+  const EntryView part =
+      reader.read({{1}, {100}}, entries.prefix(3, SIZE_MAX).encoded_bytes()).value();
+  EXPECT_EQ(part.size(), 3U);
+  const EntryBlock& block = *part.runs().front().block;
+  ASSERT_EQ(block.owners.size(), 1U);
+  EXPECT_EQ(block.owners.front().size(), part.encoded_bytes());
+}
+
+TEST(ShortenedReader, ReturnsNothingBeyondTheLastEntry) {
+  ShortenedReader reader{SharedBytes::take(in_log(encode(commands({1}, {"a", "b"})))), {1}};
+  EXPECT_EQ(reader.read({{2}, {9}}, SIZE_MAX).value().size(), 1U);
+  EXPECT_TRUE(reader.read({{4}, {9}}, SIZE_MAX).value().empty());
+}
+
+// Another encoder has put a field that Proa does not know where Data usually is.
+TEST(ShortenedReader, DoesNotTakeAnotherStringForTheData) {
+  std::string bytes;
+  for (const NewEntry& entry : commands({1}, {"a", "b", "c"})) {
+    std::string one = "\x87" + on_wire(encode({&entry, 1})).substr(1) + "\xa4" + "Data\xa1x";
+    bytes += one.replace(one.find("Data"), 4, "Note");
+  }
+  const EntryView entries = received(bytes, 3);
+  const std::string stored = in_log(entries);
+  ASSERT_TRUE(stored.ends_with(std::string{"\xa1"} + "c"));
+  ShortenedReader reader{SharedBytes::copy_of(stored), {1}};
+  const EntryView part = reader.read({{1}, {3}}, SIZE_MAX).value();
+  EXPECT_TRUE(part == entries);
+  EXPECT_EQ(text_of(part.back().data), "x");
+}
+
+// Of two fields with one name the last one counts, so a short entry cannot change this index.
+TEST(ShortenedReader, RefusesAShortEntryThatDecodesToAnotherIndex) {
+  const std::string pattern =
+      "\x87" + on_wire(encode(commands({1}, {"a"}))).substr(1) + "\xa5Index\x01";
+  ShortenedReader reader{SharedBytes::take(pattern + "\xa1x"), {1}};
+  const Result<EntryView> part = reader.read({{2}, {2}}, SIZE_MAX);
+  ASSERT_FALSE(part);
+  EXPECT_THAT(part.error().detail, HasSubstr("does not fit its pattern"));
+}
+
+TEST(ShortenedReader, RefusesAWholeEntryWithAnotherIndex) {
+  const std::string stored =
+      in_log(encode(commands({1}, {"a", "b"}))) + on_wire(encode(commands({4}, {"d"})));
+  EXPECT_THAT(expanded(stored, {1}), HasSubstr("it has index 4 instead of 3"));
+}
+
 }  // namespace
 }  // namespace proa::wire

@@ -49,6 +49,12 @@ void expect_same_after_log(const EntryView& entries, ByteView encoded) {
   const auto expanded = expand(SharedBytes::copy_of(stored), entries.first_index());
   PROA_ASSERT(expanded.has_value());
   PROA_ASSERT(equal(*expanded, encoded));
+  if (entries.empty()) return;
+  ShortenedReader reader{SharedBytes::copy_of(stored), entries.first_index()};
+  const IndexRange later_half{entries.first_index() + entries.size() / 2, entries.last_index()};
+  const Result<EntryView> part = reader.read(later_half, SIZE_MAX);
+  PROA_ASSERT(part.has_value());
+  PROA_ASSERT(*part == entries.sub(later_half));
 }
 
 void test(ByteView input) {

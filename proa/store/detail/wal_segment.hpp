@@ -10,6 +10,7 @@
 #include "proa/model/entry.hpp"
 #include "proa/port/file_system.hpp"
 #include "proa/store/detail/wal_format.hpp"
+#include "proa/wire/short_entries.hpp"
 
 namespace proa::store {
 
@@ -48,8 +49,24 @@ struct FoundBatch {
 };
 Result<FoundBatch> read_batch(const Segment& segment, std::uint64_t offset);
 
-/// Errors: corrupt, with file, offset and index.
-Result<EntryView> decode_entries(const Segment& segment, std::uint64_t offset, FoundBatch batch);
+/// The entries of a whole batch, which are decoded only when they are asked for. Threads: one at a
+/// time.
+class StoredEntries {
+ public:
+  StoredEntries(std::uint64_t offset, FoundBatch batch);
+
+  std::uint64_t batch() const { return batch_; }  ///< its sequence
+  IndexRange range() const { return range_; }
+  /// The entries of `wanted`, up to `bytes_max` encoded bytes but at least one. `segment` has the
+  /// batch. Errors: corrupt, with file, offset and index.
+  Result<EntryView> decode(const Segment& segment, IndexRange wanted, std::size_t bytes_max);
+
+ private:
+  std::uint64_t offset_;
+  std::uint64_t batch_;
+  IndexRange range_;
+  wire::ShortenedReader reader_;
+};
 
 /// The offset of the first block from `offset` to the end of the data for which `matches` returns
 /// true.
