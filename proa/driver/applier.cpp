@@ -14,27 +14,29 @@ constexpr std::size_t kApplyBytesMax = std::size_t{4} << 20;
 
 struct Applier::Job {
   std::shared_ptr<const ApplierParts> parts = {};
-  IndexRange range = {};
-  EntryView entries = {};  ///< empty: the fsm lane reads them from the log
+  EntryView entries = {};
   FsmAnswers answers = {};
   Result<void> result = {};
   Duration took = {};  ///< in the state machine
 
+  IndexRange range() const { return {entries.first_index(), entries.last_index()}; }
   /// On the fsm lane.
-  void carry_out() { result = apply(); }
-  Result<void> apply() {
-    if (entries.empty()) {
-      PROA_TRY(entries, parts->logs->read(range, kApplyBytesMax));
-      range.last = entries.last_index();
-      if (!answers.wanted.empty()) answers.wanted.resize(range.size());
-    }
+  void carry_out() {
     if (parts->probe != nullptr) parts->probe->applied(entries);
     const Instant begun = parts->runtime->now();
-    Result<void> done = run(*parts->fsm, entries, answers);
+    result = run(*parts->fsm, entries, answers);
     took = parts->runtime->now() - begun;
-    return done;
   }
 };
+
+Applier::Applier(ApplierParts parts, Surroundings around)
+    : parts_(std::make_shared<const ApplierParts>(std::move(parts))),
+      around_(around),
+      read_ahead_({.runtime = parts_->runtime,
+                   .logs = parts_->logs,
+                   .entries_max = parts_->entries_max,
+                   .bytes_max = kApplyBytesMax},
+                  around.reader_lane, around.turn) {}
 
 /// A state machine with data of its own may have the entries from before the start.
 void Applier::add(IndexRange committed) {
@@ -46,6 +48,7 @@ void Applier::restored(LogIndex applied) {
   applied_ = std::max(applied_, applied);
   last_change_ = std::max(last_change_, applied);
   until_ = std::max(until_, applied);
+  read_ahead_.drop();
 }
 
 void Applier::between_calls(FsmTask task) {
@@ -110,27 +113,33 @@ void Applier::start_next(LogIndex most) {
   if (!fsm_tasks_.empty()) return start_fsm_task();
   const LogIndex until = std::min(until_, most);
   if (until <= applied_) return;
-  busy_ = true;
-  std::shared_ptr<Job> job = next_job(until);
-  started_ = job->range.last;
-  const bool is_short = !job->entries.empty();  // otherwise it reads the log first
-  Fn<void()> task = lifetime_.task<&Applier::finished>(this, std::move(job));
-  is_short ? around_.fsm_lane.post_short(std::move(task)) : around_.fsm_lane.post(std::move(task));
+  const LogIndex first = next(applied_);
+  const LogIndex last = std::min(until, applied_ + parts_->entries_max);
+  if (std::optional<EntryView> cached = around_.log_cache.view({first, last}))
+    return start(std::move(*cached).prefix(parts_->entries_max, kApplyBytesMax), /*is_short=*/true);
+  // The disk may lack the entries in the cache.
+  Result<EntryView> read =
+      read_ahead_.take({first, std::min(until, previous(around_.log_cache.first_index()))});
+  if (!read) return stop_after(std::move(read).error());
+  if (!read->empty()) start(*std::move(read), /*is_short=*/false);
 }
 
-std::shared_ptr<Applier::Job> Applier::next_job(LogIndex until) const {
+/// The driver is still carrying out the effects of this turn.
+void Applier::stop_after(Error why) {
+  busy_ = true;
+  around_.turn.at_turn_end(
+      lifetime_.guard([this, why = std::move(why)] { around_.turn.stop_after(why); }));
+}
+
+void Applier::start(EntryView entries, bool is_short) {
+  busy_ = true;
+  started_ = entries.last_index();
   auto job = std::make_shared<Job>();
   job->parts = parts_;
-  const LogIndex last = std::min(until, applied_ + parts_->entries_max);
-  job->range = {.first = next(applied_), .last = last};
-  if (std::optional<EntryView> view = around_.log_cache.view(job->range)) {
-    job->entries = std::move(*view).prefix(parts_->entries_max, kApplyBytesMax);
-    job->range.last = job->entries.last_index();
-  } else {  // the disk may lack those in the cache
-    job->range.last = std::min(last, previous(around_.log_cache.first_index()));
-  }
-  job->answers.wanted = around_.callers.entries().waiting_in(job->range);
-  return job;
+  job->entries = std::move(entries);
+  job->answers.wanted = around_.callers.entries().waiting_in(job->range());
+  Fn<void()> task = lifetime_.task<&Applier::finished>(this, std::move(job));
+  is_short ? around_.fsm_lane.post_short(std::move(task)) : around_.fsm_lane.post(std::move(task));
 }
 
 void Applier::finished(Job& job) {
@@ -138,11 +147,11 @@ void Applier::finished(Job& job) {
   if (!job.result) return around_.turn.stop_after(std::move(job.result).error());
   work_time_ += job.took;
   parts_->metrics->add_time(metric::kFsmApplyBatch, job.took);
-  parts_->metrics->add_sample(metric::kFsmApplyBatchNum, metric_value(job.range.size()));
-  applied_ = job.range.last;
+  parts_->metrics->add_sample(metric::kFsmApplyBatchNum, metric_value(job.entries.size()));
+  applied_ = job.entries.last_index();
   last_change_ = std::max(last_change_, job.answers.last_change);
   around_.turn.step(core::AppliedUpTo{applied_});
-  around_.callers.on_applied(job.range, std::move(job.answers.responses));
+  around_.callers.on_applied(job.range(), std::move(job.answers.responses));
 }
 
 }  // namespace proa::driver

@@ -11,6 +11,7 @@
 #include "proa/driver/log_cache.hpp"
 #include "proa/driver/pending_callers.hpp"
 #include "proa/driver/probe.hpp"
+#include "proa/driver/read_ahead.hpp"
 #include "proa/driver/turn.hpp"
 #include "proa/model/long_work.hpp"
 #include "proa/port/fsm.hpp"
@@ -29,8 +30,8 @@ struct ApplierParts {
 };
 
 /// Runs committed entries through the state machine in order, one call at a time, on the fsm lane.
-/// Waiting entries cost no memory here: only their range is kept. They come from the log cache or,
-/// if it has evicted them, from the log. Threads: the loop.
+/// They come from the log cache or, if it has evicted them, through ReadAhead from the log. Of the
+/// other waiting entries only the range is kept. Threads: the loop.
 class Applier {
  public:
   /// All of these must outlive the applier.
@@ -38,10 +39,10 @@ class Applier {
     const LogCache& log_cache;
     PendingCallers& callers;
     LaneExecutor& fsm_lane;
+    LaneExecutor& reader_lane;
     Turn& turn;
   };
-  Applier(ApplierParts parts, Surroundings around)
-      : parts_(std::make_shared<const ApplierParts>(std::move(parts))), around_(around) {}
+  Applier(ApplierParts parts, Surroundings around);
 
   /// Adds committed entries, each index once.
   void add(IndexRange committed);
@@ -81,12 +82,14 @@ class Applier {
 
  private:
   struct Job;
-  std::shared_ptr<Job> next_job(LogIndex until) const;
+  void start(EntryView entries, bool is_short);
+  void stop_after(Error why);
   void finished(Job& job);
   void start_fsm_task();
 
   std::shared_ptr<const ApplierParts> parts_;  ///< tasks of the lane share it
   Surroundings around_;
+  ReadAhead read_ahead_;
   LogIndex applied_ = {};
   LogIndex started_ = {};
   LogIndex last_change_ = {};

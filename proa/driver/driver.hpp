@@ -106,6 +106,8 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   struct Lanes {
     std::unique_ptr<LaneExecutor> log = {};
     std::unique_ptr<LaneExecutor> reader = {};
+    /// The state machine must not wait for the reads for a peer.
+    std::unique_ptr<LaneExecutor> fsm_reader = {};
     std::unique_ptr<LaneExecutor> fsm = {};
     std::unique_ptr<LaneExecutor> snapshot = {};
   };

@@ -221,6 +221,7 @@ TEST_F(DriverCallsWithoutCache, KeepsTheLinkToARemovedServerWhileItReadsForIt) {
   answer("c", Channel::append,
          AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
   settle();
+  runtime->set_task_max(Lane::reader, {});  // the state machine reads too, on a lane of its own
   change(core::ChangeKind::remove_server, {.id = {"c"}});
   settle();
   accept_append("b");

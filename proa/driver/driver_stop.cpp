@@ -152,8 +152,8 @@ void Driver::shut_down(Promise<void> done) {
 /// caller, who therefore waits until it has run.
 void Driver::drain_lanes() {
   leave_by_.arm(parts_.runtime->now() + hand_over_limit(parts_.config));
-  for (LaneExecutor* lane :
-       {lanes_.log.get(), lanes_.reader.get(), lanes_.fsm.get(), lanes_.snapshot.get()}) {
+  for (LaneExecutor* lane : {lanes_.log.get(), lanes_.reader.get(), lanes_.fsm_reader.get(),
+                             lanes_.fsm.get(), lanes_.snapshot.get()}) {
     ++lanes_to_drain_;
     lifetime_.when_drained(parts_.runtime, *lane, [this] {
       if (--lanes_to_drain_ == 0) end();

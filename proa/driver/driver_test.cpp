@@ -239,7 +239,7 @@ TEST_F(DriverOfAServer, WaitsAShortTimeForAsManyProposalsAsTheLastRoundHad) {
   propose();
   run_for(std::chrono::microseconds{50});
   EXPECT_EQ(journal.take(), "");
-  run_for(ProposalBatcher::kPauseMax);
+  run_for(ProposalBatcher::kPauseMax + testing::SimRuntimeOptions{}.timer_late_max);
   EXPECT_EQ(journal.take(), "append6..6>b flush write6..6");
 }
 

@@ -90,14 +90,18 @@ struct PartsOfADriver : ::testing::Test {
   std::shared_ptr<RecordingLogger> logger = std::make_shared<RecordingLogger>();
   std::unique_ptr<LaneExecutor> fsm_lane = runtime->make_lane(Lane::fsm);
   std::unique_ptr<LaneExecutor> snapshot_lane = runtime->make_lane(Lane::snapshot);
+  std::unique_ptr<LaneExecutor> fsm_reader_lane = runtime->make_lane(Lane::reader);
   RecordingTurn turn;
   std::vector<std::string> answers;
   LogCache log_cache{LogIndex{1}};
   Queries queries{runtime, *fsm_lane, turn};
   PendingCallers callers{turn, queries, 3};
-  Applier applier{
-      {.runtime = runtime, .fsm = fsm, .logs = logs},
-      {.log_cache = log_cache, .callers = callers, .fsm_lane = *fsm_lane, .turn = turn}};
+  Applier applier{{.runtime = runtime, .fsm = fsm, .logs = logs},
+                  {.log_cache = log_cache,
+                   .callers = callers,
+                   .fsm_lane = *fsm_lane,
+                   .reader_lane = *fsm_reader_lane,
+                   .turn = turn}};
 };
 
 }  // namespace proa::driver

@@ -41,7 +41,8 @@ void UserRestore::copy(const core::RestoreOrder& order) {
       lifetime_.guard([this, order](const Result<void>& copied) { on_copied(order, copied); }));
 }
 
-/// The snapshot also replaces the log, so a call of Fsm::apply that reads the log must end first.
+/// Waits for a running call of Fsm::apply, so that the restore follows install() at once. A server
+/// that loses its leadership in between drops its log.
 void UserRestore::on_copied(const core::RestoreOrder& order, const Result<void>& copied) {
   if (!copied) {
     return around_.turn.step(core::RestoreEnded{.id = order.id, .error = copied.error()});

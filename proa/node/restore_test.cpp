@@ -171,7 +171,7 @@ TEST_P(Restoring, GivesEveryServerTheStateOfASnapshotFromOutside) {
   EXPECT_TRUE(all_hold("restored after"));
 }
 
-// An entry that is being read from the log to be applied would be gone with the log.
+// The entries that are being read from the log to be applied go with the log.
 TEST_P(Restoring, WaitsForTheEntryThatIsBeingApplied) {
   found(true);
   for (int attempt = 0; attempt < 20; ++attempt) {

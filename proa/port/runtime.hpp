@@ -17,7 +17,7 @@ class Executor {
   virtual void post(Fn<void()> task) = 0;
 };
 
-/// The kinds of blocking work. Each has a lane of its own; see `ARCHITECTURE.md`.
+/// The kinds of blocking work. A node has a lane of each, and two readers; see `ARCHITECTURE.md`.
 enum class Lane : std::uint8_t { log, reader, fsm, snapshot };
 
 /// A queue that runs blocking tasks one at a time, off the loop. A task ends by posting its result

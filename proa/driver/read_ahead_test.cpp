@@ -1,0 +1,166 @@
+#include "proa/driver/read_ahead.hpp"
+
+#include "proa/driver/parts_fixture_test.hpp"
+
+namespace proa::driver {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct WithALog : PartsOfADriver {
+  /// The entries are in the log, and none is in the cache.
+  void write(std::uint64_t count, std::size_t command_bytes = 1) {
+    std::vector<NewEntry> entries(
+        count, {.term = {1}, .data = SharedBytes::take(std::string(command_bytes, 'x'))});
+    for (std::uint64_t at = 0; at < count; ++at)
+      entries[at].index = log_cache.next_index() + at;
+    ASSERT_TRUE(logs->write({.entries = EntryView{wire::encode_block(entries)}}));
+    log_cache.restart(next(entries.back().index));
+    journal.take();
+  }
+};
+
+struct ReadingAhead : WithALog {
+  std::string take(std::uint64_t first, std::uint64_t last) {
+    const Result<EntryView> taken = reader.take({{first}, {last}});
+    if (!taken) return to_string(taken.error().code);
+    if (taken->empty()) return "nothing";
+    return to_string(taken->first_index()) + ".." + to_string(taken->last_index());
+  }
+
+  ReadAhead reader{{.runtime = runtime, .logs = logs, .entries_max = 10, .bytes_max = 3500},
+                   *fsm_reader_lane,
+                   turn};
+};
+
+TEST_F(ReadingAhead, ReadsTwoPartsBeyondTheEntriesThatWereTaken) {
+  write(100);
+  EXPECT_EQ(take(1, 100), "nothing");
+  settle();
+  EXPECT_EQ(journal.take(), "read1..10 read11..20");
+  EXPECT_EQ(turn.requests, 2U);
+  EXPECT_EQ(take(1, 100), "1..10");
+  settle();
+  EXPECT_EQ(journal.take(), "read21..30");
+}
+
+TEST_F(ReadingAhead, BeginsAPartWhereTheBytesHaveEndedTheLastOne) {
+  write(5, 1000);
+  take(1, 5);
+  settle();
+  EXPECT_EQ(journal.take(), "read1..5 read4..5");
+  EXPECT_EQ(take(1, 5), "1..3");
+  EXPECT_EQ(take(4, 5), "4..5");
+}
+
+// Later entries may be uncommitted, or not on the disk yet.
+TEST_F(ReadingAhead, ReadsNothingBeyondTheRange) {
+  write(100);
+  take(1, 4);
+  settle();
+  EXPECT_EQ(take(1, 4), "1..4");
+  settle();
+  EXPECT_EQ(journal.take(), "read1..4");
+  EXPECT_EQ(take(5, 6), "nothing");
+  settle();
+  EXPECT_EQ(take(5, 6), "5..6");
+}
+
+TEST_F(ReadingAhead, KeepsTheRestOfAPartIfTheRangeGetsShorter) {
+  write(10);
+  take(1, 10);
+  settle();
+  EXPECT_EQ(take(1, 4), "1..4");
+  EXPECT_EQ(take(5, 10), "5..10");
+  EXPECT_EQ(journal.take(), "read1..10");
+}
+
+TEST_F(ReadingAhead, ReportsAnErrorAfterTheEntriesBeforeIt) {
+  write(100);
+  take(1, 100);
+  settle();
+  logs->read_fails = true;
+  EXPECT_EQ(take(1, 100), "1..10");
+  settle();
+  EXPECT_EQ(take(11, 100), "11..20");
+  EXPECT_EQ(take(21, 100), "io_error");
+}
+
+TEST_F(ReadingAhead, ReportsAStoreThatReturnsOtherEntries) {
+  struct Forgetful final : LogStore {
+    Result<LogSummary> open() override { return LogSummary{}; }
+    Result<EntryView> read(IndexRange, std::size_t) const override { return EntryView{}; }
+    Result<void> write(const LogBatch&) override { return {}; }
+    Result<void> truncate_prefix(LogIndex) override { return {}; }
+  };
+  ReadAhead other{{.runtime = runtime, .logs = std::make_shared<Forgetful>(), .entries_max = 10},
+                  *fsm_reader_lane,
+                  turn};
+  ASSERT_TRUE(other.take({{1}, {5}}));
+  settle();
+  const Result<EntryView> taken = other.take({{1}, {5}});
+  ASSERT_FALSE(taken);
+  EXPECT_EQ(taken.error().code, Errc::log_not_found);
+}
+
+// A snapshot has replaced the state and the beginning of the log.
+TEST_F(ReadingAhead, IgnoresTheReadsForEntriesThatWereSkipped) {
+  write(100);
+  take(1, 100);
+  logs->readable_from = {51};
+  EXPECT_EQ(take(51, 100), "nothing");
+  settle();
+  EXPECT_EQ(journal.take(), "read1..10 read1..10") << "dropped reads count for the limit";
+  EXPECT_EQ(take(51, 100), "nothing");
+  settle();
+  EXPECT_EQ(take(51, 100), "51..60");
+  EXPECT_EQ(take(91, 100), "nothing") << "61..70 is read, and dropped";
+  settle();
+  EXPECT_EQ(take(91, 100), "91..100");
+}
+
+struct ApplyingFromTheLog : WithALog {
+  void run_turn() {
+    applier.start_next();
+    settle();
+  }
+};
+
+TEST_F(ApplyingFromTheLog, ReadsWhileTheStateMachineIsBusy) {
+  write(5000);
+  runtime->block_lane_until(Lane::fsm, scheduler.now() + 1h);
+  applier.add({{1}, {5000}});
+  run_turn();
+  run_turn();
+  EXPECT_EQ(applier.started(), LogIndex{1024});
+  EXPECT_EQ(journal.take(), "read1..1024 read1025..2048 read2049..3072");
+}
+
+TEST_F(ApplyingFromTheLog, TakesTheEntriesInTheCacheFromThere) {
+  write(3);
+  const NewEntry undurable{.index = {4}, .term = {1}, .data = bytes_of("x")};
+  log_cache.append(EntryView{wire::encode_block({&undurable, 1})});
+  add_entry(2, "old");
+  add_entry(4, "new");
+  applier.add({{1}, {4}});
+  run_turn();
+  EXPECT_EQ(journal.take(), "read1..3");
+  run_turn();
+  run_turn();
+  EXPECT_EQ(answered(), "old:ok new:ok");
+}
+
+TEST_F(ApplyingFromTheLog, StopsTheServerAtTheEndOfTheTurnIfTheLogCannotBeRead) {
+  write(3);
+  logs->read_fails = true;
+  applier.add({{1}, {3}});
+  run_turn();
+  applier.start_next();
+  EXPECT_FALSE(turn.failure);
+  turn.end();
+  EXPECT_EQ(turn.failure.value_or(Error{}).detail, "the disk cannot be read");
+  EXPECT_EQ(applier.started(), LogIndex{});
+}
+
+}  // namespace
+}  // namespace proa::driver
