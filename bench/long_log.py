@@ -18,6 +18,7 @@ from ports import free_ports  # noqa: E402
 
 ENTRY_BYTES = 250
 SECONDS_MAX = 2
+BATCHES = (16_384, 256)  # commands in one write of the log
 STEPS = {"open_seconds": "the log is open and other servers are answered",
          "leader_seconds": "it leads",
          "applied_seconds": "its state machine has applied every command",
@@ -51,10 +52,10 @@ def seconds_of_reading(folder: pathlib.Path) -> float:
     return time.monotonic() - began
 
 
-def measure(program: pathlib.Path, folder: pathlib.Path, entries: int, starts: int) -> Times:
+def measure(program: pathlib.Path, folder: pathlib.Path, entries: int, batch: int, starts: int) -> Times:
     common = [str(program), "--data", str(folder / "n1"), "--entries", str(entries),
               "--address", f"127.0.0.1:{free_ports(1)[0]}"]
-    subprocess.run([*common, "write"], check=True)
+    subprocess.run([*common, "--batch-entries", str(batch), "write"], check=True)
     times: list[Times] = []
     for _ in range(starts):
         drop_from_page_cache(folder)
@@ -63,11 +64,13 @@ def measure(program: pathlib.Path, folder: pathlib.Path, entries: int, starts: i
     return {step: statistics.median(start[step] for start in times) for step in STEPS}
 
 
-def start_table(times: Times) -> str:
-    return table(("Until", "Seconds"), [(what, f"{times[step]:.2f}") for step, what in STEPS.items()])
+def start_table(times: dict[int, Times]) -> str:
+    return table(("Seconds until, by commands in a batch", *(f"{batch:,}" for batch in times)),
+                 [(what, *(f"{of[step]:.2f}" for of in times.values())) for step, what in STEPS.items()])
 
 
-def start_bar(entries: int, times: Times | None, why: str = "") -> Bar:
-    """Without times: the bar that was skipped."""
-    return Bar(f"seconds to open a log of {entries:,} entries", SECONDS_MAX,
-               times["open_seconds"] if times else None, at_most=True, why=why)
+def start_bars(entries: int, times: dict[int, Times], why: str = "") -> list[Bar]:
+    """The slower log counts. Without times: the bars that were skipped."""
+    return [Bar(f"seconds to {verb} a log of {entries:,} entries", SECONDS_MAX,
+                max((of[step] for of in times.values()), default=None), at_most=True, why=why)
+            for verb, step in (("open", "open_seconds"), ("apply", "applied_seconds"))]

@@ -10,6 +10,7 @@ import xml.dom.minidom
 
 import beside_etcd
 import loads
+import long_log
 import machine
 import peak_memory
 import plot
@@ -72,6 +73,12 @@ class Report(unittest.TestCase):
                                    loads.large(64): 160, loads.bare(4): 1, loads.bare(64): 1}
         self.assertEqual([bar.figure for bar in loads.bars_of(rates)], [3, 0.5, 0.25])
         self.assertEqual(loads.bars_of(rates | {loads.bare(64): 1280})[1].figure, 0.25)
+
+    def test_the_slower_log_counts_for_the_start(self) -> None:
+        times = {16: {"open_seconds": 0.2, "applied_seconds": 1.0},
+                 256: {"open_seconds": 0.1, "applied_seconds": 3.0}}
+        self.assertEqual([bar.figure for bar in long_log.start_bars(10, times)], [0.2, 3.0])
+        self.assertEqual([bar.figure for bar in long_log.start_bars(10, {})], [None, None])
 
     def test_the_memory_is_skipped_without_its_load(self) -> None:
         starts = [writes.Start({16: row(1000, 10)}, {}, {"Proa, loop": {16: row(600, 30)}})]

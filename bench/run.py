@@ -241,12 +241,14 @@ def measure_bursts(arguments: argparse.Namespace) -> tuple[list[str], list[table
 def measure_start(arguments):
     entries = 500_000 if arguments.quick else 10_000_000
     if why := long_log.missing(pathlib.Path(arguments.data), entries):
-        return [], [long_log.start_bar(entries, None, why)]
-    with folder_for(arguments, "start") as folder:
-        times = long_log.measure(arguments.binaries / "long_log", folder, entries,
-                                 starts=1 if arguments.quick else 3)
+        return [], long_log.start_bars(entries, {}, why)
+    times = {}
+    for batch in long_log.BATCHES[:1] if arguments.quick else long_log.BATCHES:
+        with folder_for(arguments, "start") as folder:
+            times[batch] = long_log.measure(arguments.binaries / "long_log", folder, entries, batch,
+                                            starts=1 if arguments.quick else 5)
     return ([f"Start of one server whose log has {entries:,} entries and is not in the page cache:",
-             long_log.start_table(times)], [long_log.start_bar(entries, times)])
+             long_log.start_table(times)], long_log.start_bars(entries, times))
 
 
 def measure_restart(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:

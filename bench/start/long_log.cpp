@@ -17,7 +17,7 @@
 namespace proa::bench {
 namespace {
 
-constexpr std::uint64_t kBatchEntries = 16384;
+constexpr std::uint64_t kBatchEntriesMax = 1'000'000;
 constexpr std::uint64_t kEntriesMax = 1'000'000'000;
 constexpr std::size_t kCommandBytes = 250;
 
@@ -25,6 +25,7 @@ struct Arguments {
   std::string data = {};
   std::string address = "127.0.0.1:7401";
   std::uint64_t entries = 10'000'000;
+  std::uint64_t batch_entries = 16384;
 };
 
 Config config_of_server() {
@@ -51,7 +52,7 @@ Result<void> write_log(const Arguments& arguments) {
   const std::uint64_t last = 1 + arguments.entries;  // after the configuration
   for (std::uint64_t next = 2; next <= last;) {
     std::vector<NewEntry> batch;
-    for (; next <= last && batch.size() < kBatchEntries; ++next)
+    for (; next <= last && batch.size() < arguments.batch_entries; ++next)
       batch.push_back({.index = LogIndex{next}, .term = Term{1}, .data = command});
     PROA_TRY(log.write({.entries = EntryView{wire::encode_block(batch)}}));
     while (true) {
@@ -99,6 +100,8 @@ int main(int argc, char** argv) {
   app.add_option("--address", arguments.address, "HOST:PORT of the server");
   app.add_option("--entries", arguments.entries, "commands in the log")
       ->check(CLI::Range(std::uint64_t{1}, proa::bench::kEntriesMax));
+  app.add_option("--batch-entries", arguments.batch_entries, "commands in one write of the log")
+      ->check(CLI::Range(std::uint64_t{1}, proa::bench::kBatchEntriesMax));
   const CLI::App* write = app.add_subcommand("write", "write the log");
   app.add_subcommand("start", "start the server and print the seconds until each step");
   app.require_subcommand(1);
