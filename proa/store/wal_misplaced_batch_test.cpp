@@ -44,14 +44,17 @@ class WalMisplacedBatch : public ::testing::Test {
     for (std::uint64_t index = first; index <= last; ++index)
       EXPECT_TRUE(log_->write({.entries = command(index, term)}));
   }
-  /// Batches of the first segment, counted from 0.
-  void copy_batch(std::uint64_t from, std::uint64_t onto) {
-    const std::string path = std::string(kDirectory) + "/" + store::segment_name(1, LogIndex{1});
+  std::vector<std::byte> block_at(std::uint64_t offset) {
     std::vector<std::byte> bytes(kBlock);
     testing::SimFileSystem files(disk_);
-    const auto file = files.open(path, OpenMode::read).value();
-    EXPECT_EQ(file->read_at(kFirstBatch + from * kBlock, bytes).value(), kBlock);
-    EXPECT_TRUE(disk_->damage(path, kFirstBatch + onto * kBlock, bytes));
+    const auto file = files.open(first_segment_, OpenMode::read).value();
+    EXPECT_EQ(file->read_at(offset, bytes).value(), kBlock);
+    return bytes;
+  }
+  /// Batches of the first segment, counted from 0.
+  void copy_batch(std::uint64_t from, std::uint64_t onto) {
+    EXPECT_TRUE(disk_->damage(first_segment_, kFirstBatch + onto * kBlock,
+                              block_at(kFirstBatch + from * kBlock)));
   }
   /// Nothing: the read succeeds.
   std::optional<Errc> code_of_read(std::uint64_t index) {
@@ -59,6 +62,7 @@ class WalMisplacedBatch : public ::testing::Test {
     return read ? std::nullopt : std::optional{read.error().code};
   }
 
+  std::string first_segment_ = std::string(kDirectory) + "/" + store::segment_name(1, LogIndex{1});
   std::shared_ptr<testing::SimDisk> disk_ =
       std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1);
   std::unique_ptr<Wal> log_;
@@ -78,6 +82,19 @@ TEST_F(WalMisplacedBatch, RefusesATruncatedBatch) {
   start();
   EXPECT_EQ(code_of_read(3), Errc::corrupt);
   EXPECT_EQ(code_of_read(4), std::nullopt);
+}
+
+// Its sequence and its checksums match.
+TEST_F(WalMisplacedBatch, RefusesABatchThatLacksTheEntriesOfItsFooter) {
+  const std::uint32_t seed = store::crc_seed(store::decode_segment_header(block_at(0)).value());
+  store::BatchHeader batch =
+      store::decode_batch_header(block_at(kFirstBatch + kBlock), seed).value();
+  batch.kind = store::BatchKind::suffix_truncation;
+  batch.count = batch.bytes = 0;
+  batch.chain = store::begin_chain(batch);
+  ASSERT_TRUE(disk_->damage(first_segment_, kFirstBatch + kBlock, store::encode(batch, seed)));
+  start();
+  EXPECT_EQ(code_of_read(2), Errc::corrupt);
 }
 
 }  // namespace

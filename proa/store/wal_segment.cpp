@@ -130,7 +130,8 @@ StoredEntries::StoredEntries(std::uint64_t offset, FoundBatch batch)
 
 Result<EntryView> StoredEntries::decode(const Segment& segment, IndexRange wanted,
                                         std::size_t bytes_max) {
-  if (range_.first == next(range_.last)) return EntryView{};  // a batch without entries
+  const bool has_no_entries = range_.first == next(range_.last);
+  if (has_no_entries && wanted.empty()) return EntryView{};
   const auto refuse = [&](const std::string& why) {
     return corrupt(segment, offset_, "entry " + to_string(wanted.first) + ": " + why);
   };
