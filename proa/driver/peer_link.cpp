@@ -7,6 +7,7 @@
 #include "proa/driver/header_check.hpp"
 #include "proa/driver/lane_task.hpp"
 #include "proa/driver/log.hpp"
+#include "proa/driver/read_entries.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::driver {
@@ -191,7 +192,7 @@ void PeerLink::read(const core::SendEntries& entries) {
       entries.is_probe ? parts_.append_bytes_max : std::max(parts_.append_bytes_max, kReadBytesMax);
   around_.reader_lane.post(lane_task(
       parts_.runtime,
-      [logs = parts_.logs, range, bytes_max] { return logs->read(range, bytes_max); },
+      [logs = parts_.logs, range, bytes_max] { return read_entries(*logs, range, bytes_max); },
       [weak = weak_from_this(), entries](Result<EntryView> view) {
         if (const auto self = weak.lock()) self->on_read(entries, std::move(view));
       }));

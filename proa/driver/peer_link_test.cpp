@@ -168,6 +168,15 @@ TEST_F(DriverWithoutCache, TakesASnapshotForAPeerWhenItsEntriesAreMissingFromThe
   EXPECT_FALSE(listener->failure.has_value());
 }
 
+TEST_F(DriverWithoutCache, TakesASnapshotForAPeerWhenAReadReturnsNoEntry) {
+  become_leader();
+  logs->reads_nothing = true;
+  answer("c", Channel::append,
+         AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
+  run_until([this] { return std::ranges::count(journal.words, "view") > 0; });
+  EXPECT_FALSE(listener->failure.has_value());
+}
+
 TEST_F(DriverOfAServer, SendsEntriesWhenTheWindowOfThePeerHasRoomAgain) {
   become_leader();
   transport->peers["b"]->window = 0;

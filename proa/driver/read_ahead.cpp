@@ -4,16 +4,9 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
+#include "proa/driver/read_entries.hpp"
 
 namespace proa::driver {
-namespace {
-
-Failure missing(const LogStore& logs, LogIndex index) {
-  return fail(Errc::log_not_found, "a read of " + logs.log_name() + " did not begin with entry " +
-                                       to_string(index) + ", as LogStore::read must");
-}
-
-}  // namespace
 
 Result<EntryView> ReadAhead::take(IndexRange range) {
   PROA_ASSERT(!range.empty());
@@ -49,8 +42,7 @@ void ReadAhead::read_part(LogIndex last) {
         const IndexRange range{.first = *unread,
                                .last = std::min(last, previous(*unread + parts.entries_max))};
         if (range.empty()) return EntryView{};
-        PROA_TRY(EntryView part, parts.logs->read(range, parts.bytes_max));
-        if (part.first_index() != range.first) return missing(*parts.logs, range.first);
+        PROA_TRY(EntryView part, read_entries(*parts.logs, range, parts.bytes_max));
         *unread = next(part.last_index());
         return part;
       },

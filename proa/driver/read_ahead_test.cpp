@@ -87,20 +87,11 @@ TEST_F(ReadingAhead, ReportsAnErrorAfterTheEntriesBeforeIt) {
 }
 
 TEST_F(ReadingAhead, ReportsAStoreThatReturnsOtherEntries) {
-  struct Forgetful final : LogStore {
-    Result<LogSummary> open() override { return LogSummary{}; }
-    Result<EntryView> read(IndexRange, std::size_t) const override { return EntryView{}; }
-    Result<void> write(const LogBatch&) override { return {}; }
-    Result<void> truncate_prefix(LogIndex) override { return {}; }
-  };
-  ReadAhead other{{.runtime = runtime, .logs = std::make_shared<Forgetful>(), .entries_max = 10},
-                  *fsm_reader_lane,
-                  turn};
-  ASSERT_TRUE(other.take({{1}, {5}}));
+  write(5);
+  logs->reads_nothing = true;
+  EXPECT_EQ(take(1, 5), "nothing");
   settle();
-  const Result<EntryView> taken = other.take({{1}, {5}});
-  ASSERT_FALSE(taken);
-  EXPECT_EQ(taken.error().code, Errc::log_not_found);
+  EXPECT_EQ(take(1, 5), to_string(Errc::log_not_found));
 }
 
 // A snapshot has replaced the state and the beginning of the log.

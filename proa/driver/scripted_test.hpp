@@ -152,6 +152,7 @@ class ScriptedLog final : public LogStore {
   Result<EntryView> read(IndexRange range, std::size_t bytes_max) const override {
     journal_.add("read" + to_string(range.first) + ".." + to_string(range.last));
     if (read_fails) return fail(Errc::io_error, "the disk cannot be read");
+    if (reads_nothing) return EntryView{};
     if (range.first < readable_from) return fail(Errc::log_not_found, "compacted");
     PROA_TRY(EntryView entries, store_.read(range, bytes_max));
     return keeps_fields_only ? fields_of(entries) : entries;
@@ -184,6 +185,7 @@ class ScriptedLog final : public LogStore {
 
   bool fails = false;
   bool read_fails = false;
+  bool reads_nothing = false;
   bool keeps_fields_only = false;
   bool disk_is_full = false;
   bool is_ready = true;

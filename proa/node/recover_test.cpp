@@ -219,6 +219,23 @@ TEST_F(Recovery, ReadsNoEntryThatTheSnapshotCovers) {
   EXPECT_TRUE(recover_cluster(config(), fsm, {damaged, stable, snapshots}, alone()));
 }
 
+TEST_F(Recovery, FailsIfAReadOfTheLogReturnsNoEntry) {
+  struct Forgetful final : LogStore {
+    Result<LogSummary> open() override { return inner.open(); }
+    Result<EntryView> read(IndexRange, std::size_t) const override { return EntryView{}; }
+    Result<void> write(const LogBatch& batch) override { return inner.write(batch); }
+    Result<void> truncate_prefix(LogIndex last) override { return inner.truncate_prefix(last); }
+    MemoryLogStore inner;
+  } log;
+  ASSERT_TRUE(log.write({.entries = driver::entries_at(1, {1, 1, 1})}));
+  const auto recover = [&] {
+    return recover_cluster(config(), fsm, {log, stable, snapshots}, alone());
+  };
+  EXPECT_EQ(recover().error().code, Errc::log_not_found);
+  store({{1}, {3}}, "s");  // the log is now only searched for the identity of the cluster
+  EXPECT_EQ(recover().error().code, Errc::log_not_found);
+}
+
 // `proa serve` advises to replace a server whose data is corrupt.
 TEST_F(Recovery, TellsANewerFormatFromDamage) {
   store({{1}, {3}}, "old");

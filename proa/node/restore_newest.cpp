@@ -7,6 +7,7 @@
 #include "proa/driver/fsm_call.hpp"
 #include "proa/driver/fsm_restore.hpp"
 #include "proa/driver/log.hpp"
+#include "proa/driver/read_entries.hpp"
 #include "proa/model/damage_advice.hpp"
 #include "proa/model/replaced_log.hpp"
 
@@ -83,7 +84,7 @@ Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, const Conf
                  .total = range.last.value});
     const LogIndex last = std::min(range.last, previous(range.first) + config.apply_entries_max);
     PROA_TRY(const EntryView entries,
-             logs.read({.first = range.first, .last = last}, kReplayBytes));
+             driver::read_entries(logs, {.first = range.first, .last = last}, kReplayBytes));
     if (probe != nullptr) probe->applied(entries);
     driver::FsmAnswers no_callers;
     PROA_TRY(driver::run(fsm, entries, no_callers));

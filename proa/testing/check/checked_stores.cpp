@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "proa/driver/read_entries.hpp"
+
 namespace proa::testing {
 namespace {
 
@@ -36,7 +38,7 @@ Result<ShadowLog> read_end(const LogStore& store, const EntriesSummary& summary,
   log.restart_after({.term = {}, .index = std::max(begin, previous(range.first))});
   while (log.last() < range.last) {
     const Result<EntryView> part =
-        store.read({.first = next(log.last()), .last = range.last}, kReadBytes);
+        driver::read_entries(store, {.first = next(log.last()), .last = range.last}, kReadBytes);
     if (!part && is_corrupted && part.error().code == Errc::corrupt) {
       // The server must detect it when it reads this part.
       log.restart_after({.term = summary.term_starts.back().term, .index = range.last});
