@@ -59,6 +59,7 @@ class Applier {
   /// Runs the task on the fsm lane, never inline, when no call of Fsm::apply is running.
   void between_calls(FsmTask task);
   std::size_t fsm_tasks() const { return fsm_tasks_.size(); }
+  std::size_t parts_read_ahead() const { return read_ahead_.parts(); }
   /// The time that the state machine has worked since the last call of this.
   Duration take_work_time() { return std::exchange(work_time_, {}); }
   /// Starts no more calls until resume().

@@ -448,6 +448,7 @@ ResourceUse Driver::resource_use() const {
           .undurable_entries = previous(log_cache_.next_index()).value - view_.durable_index.value,
           .waiting_writes = writer_.waiting(),
           .fsm_tasks = applier_.fsm_tasks(),
+          .parts_read_ahead = applier_.parts_read_ahead(),
           .open_requests = requests_.size(),
           .links = links_.size(),
           .requests_on_a_link = links_.most_unanswered(),

@@ -23,7 +23,7 @@ Result<EntryView> ReadAhead::take(IndexRange range) {
     if (part.last_index() < next_) read_.pop_front();
   }
   const std::uint64_t left = IndexRange{.first = next_, .last = range.last}.size();
-  while (reading_ + read_.size() < std::min<std::uint64_t>(kPartsMax, left))
+  while (parts() < std::min<std::uint64_t>(kPartsMax, left))
     read_part(range.last);
   return taken;
 }

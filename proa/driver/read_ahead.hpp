@@ -33,6 +33,7 @@ class ReadAhead {
   Result<EntryView> take(IndexRange range);
   /// Drops the entries that were read, and the results of the reads under way.
   void drop();
+  std::size_t parts() const { return reading_ + read_.size(); }  ///< also those under way
 
  private:
   void read_part(LogIndex last);

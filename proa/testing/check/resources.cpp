@@ -9,6 +9,7 @@
 #include "proa/driver/peer_link.hpp"
 #include "proa/driver/proposal_batcher.hpp"
 #include "proa/driver/queries.hpp"
+#include "proa/driver/read_ahead.hpp"
 #include "proa/store/detail/wal_format.hpp"
 #include "proa/store/detail/wal_spares.hpp"
 #include "proa/testing/sim/disk_layout.hpp"
@@ -96,6 +97,8 @@ std::optional<std::string> beyond_limits(const driver::ResourceUse& held, const 
       Limited{"writes that wait for the log", held.waiting_writes,
               held.undurable_entries + kWritesWithoutEntriesMax},
       Limited{"tasks that wait for the state machine", held.fsm_tasks, kFsmTasksMax},
+      Limited{"parts of the log that are read ahead", held.parts_read_ahead,
+              driver::ReadAhead::kPartsMax},
       Limited{"open requests of other servers", held.open_requests, from_others},
       Limited{"links to other servers", held.links, 2 * basis.servers},
       Limited{"unanswered requests on a link", held.requests_on_a_link, on_a_link},

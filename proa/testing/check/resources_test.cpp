@@ -37,6 +37,7 @@ TEST_F(ResourcesOfAServer, MayReachEachLimit) {
                     .undurable_entries = 3,
                     .waiting_writes = 3 + 64,
                     .fsm_tasks = 4,
+                    .parts_read_ahead = 2,
                     .open_requests = 4 * 3 * 48,
                     .links = 6,
                     .requests_on_a_link = 48}),
@@ -69,6 +70,7 @@ TEST_F(ResourcesOfAServer, ExceedALimitWithOneMore) {
   EXPECT_EQ(beyond({.undurable_entries = 2, .waiting_writes = 67}),
             "67 writes that wait for the log, at most 66");
   EXPECT_EQ(beyond({.fsm_tasks = 5}), "5 tasks that wait for the state machine, at most 4");
+  EXPECT_EQ(beyond({.parts_read_ahead = 3}), "3 parts of the log that are read ahead, at most 2");
   EXPECT_EQ(beyond({.open_requests = 577}), "577 open requests of other servers, at most 576");
   EXPECT_EQ(beyond({.links = 7}), "7 links to other servers, at most 6");
   EXPECT_EQ(beyond({.requests_on_a_link = 49}), "49 unanswered requests on a link, at most 48");
