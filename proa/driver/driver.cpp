@@ -85,6 +85,7 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
       snapshot_pause_(parts_.runtime, parts_.config.logger),
       installer_({.runtime = parts_.runtime,
                   .snapshots = parts_.snapshots,
+                  .logs = parts_.logs,
                   .logger = parts_.config.logger,
                   .metrics = parts_.config.metrics},
                  {.applier = applier_,

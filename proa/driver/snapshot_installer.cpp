@@ -18,7 +18,8 @@ void SnapshotInstaller::start(core::RequestId id, const IncomingSnapshot& incomi
       .id = id,
       .request = incoming.request,
       .receiver = std::make_unique<SnapshotReceiver>(parts_, around_.snapshot_lane, incoming)});
-  install_->receiver->start([this](Result<std::string> stored) { on_stored(std::move(stored)); });
+  install_->receiver->start(
+      [this](Result<SnapshotReceiver::Stored> stored) { on_stored(std::move(stored)); });
 }
 
 void SnapshotInstaller::on_next_request(const InstallSnapshotRequest& request,
@@ -38,12 +39,16 @@ void SnapshotInstaller::cancel(const std::string& why) {
   install_->receiver->stop({.code = Errc::protocol_error, .detail = "cancelled: " + why});
 }
 
-void SnapshotInstaller::on_stored(Result<std::string> id) {
+void SnapshotInstaller::on_stored(Result<SnapshotReceiver::Stored> stored) {
   install_->receiver.reset();
-  if (id) return restore(*id);
-  log(*parts_.logger, LogLevel::warn, "a snapshot was not received: " + to_string(id.error()));
-  if (id.error().code == Errc::io_error) around_.pause.refuse_next(id.error());  // a full disk
-  const core::SnapshotInstalled failed{.id = install_->id, .error = std::move(id).error()};
+  if (stored) {
+    install_->sink = std::move(stored->sink);
+    return restore(stored->id);
+  }
+  Error why = std::move(stored).error();
+  log(*parts_.logger, LogLevel::warn, "a snapshot was not received: " + to_string(why));
+  if (why.code == Errc::io_error) around_.pause.refuse_next(why);  // a full disk
+  const core::SnapshotInstalled failed{.id = install_->id, .error = std::move(why)};
   install_.reset();
   around_.turn.step(failed);
 }
@@ -70,7 +75,9 @@ void SnapshotInstaller::on_restored(const std::string& id, Result<void> result) 
     if (error.outcome != Outcome::not_executed) return around_.turn.stop_after(std::move(error));
     return discard(id, std::move(error));
   }
-  const Install done = *std::exchange(install_, std::nullopt);
+  Install done = *std::exchange(install_, std::nullopt);
+  // Removes the old snapshots. A second close does not fail.
+  around_.snapshot_lane.post([sink = std::move(done.sink)] { (void)sink->close(); });
   const LogPosition last = done.request.snapshot.last;
   log(*parts_.logger, LogLevel::info, "restored a snapshot up to " + to_string(last));
   parts_.metrics->set_gauge(metric::kSnapshotBytes, metric_value(done.request.snapshot.size));

@@ -12,9 +12,9 @@
 namespace proa::driver {
 
 /// Replaces the state of this server by a leader's snapshot: stores the snapshot, restores the
-/// state machine from it, and tells the core. If the state machine refuses the snapshot, the server
-/// goes on with the state that it had, and the leader sends a snapshot again after a pause. One at
-/// a time. Threads: the loop.
+/// state machine from it, tells the core, and removes the old snapshots. If the state machine
+/// refuses the snapshot, the server goes on with the state that it had, and the leader sends a
+/// snapshot again after a pause. One at a time. Threads: the loop.
 class SnapshotInstaller {
  public:
   /// All of these must outlive the installer.
@@ -50,9 +50,10 @@ class SnapshotInstaller {
     InstallSnapshotRequest request = {};
     std::unique_ptr<SnapshotReceiver> receiver = {};  ///< nullptr once the snapshot is stored
     bool had_snapshot = false;                        ///< at that moment
+    std::shared_ptr<SnapshotSink> sink = {};          ///< of the stored snapshot
   };
   void cancel(const std::string& why);
-  void on_stored(Result<std::string> id);
+  void on_stored(Result<SnapshotReceiver::Stored> stored);
   void restore(const std::string& id);
   void on_restored(const std::string& id, Result<void> result);
   void discard(const std::string& id, Error why);

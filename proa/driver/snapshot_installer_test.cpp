@@ -13,21 +13,30 @@ struct SnapshotInstallerOfAFollower : PartsOfADriver {
                         .snapshot = {.last = {{2}, {9}}, .size = size}},
             .state = state};
   }
-  void send_state(std::size_t bytes) {
+  void push_state(std::size_t bytes) {
     state->try_push(SharedBytes::take(std::vector<std::byte>(bytes)));
     state->finish({});
+  }
+  void send_state(std::size_t bytes) {
+    push_state(bytes);
     settle();
+  }
+  void send_until_the_restore_begins(std::size_t bytes) {
+    push_state(bytes);
+    while (!applier.long_work() && scheduler.run_next()) {
+    }
   }
 
   std::shared_ptr<BytePipe> state = std::make_shared<BytePipe>();
   SnapshotPause pause{runtime, logger};
-  SnapshotInstaller installer{{.runtime = runtime, .snapshots = snapshots, .logger = logger},
-                              {.applier = applier,
-                               .callers = callers,
-                               .snapshot_lane = *snapshot_lane,
-                               .pause = pause,
-                               .turn = turn},
-                              [] { return false; }};
+  SnapshotInstaller installer{
+      {.runtime = runtime, .snapshots = snapshots, .logs = logs, .logger = logger},
+      {.applier = applier,
+       .callers = callers,
+       .snapshot_lane = *snapshot_lane,
+       .pause = pause,
+       .turn = turn},
+      [] { return false; }};
 };
 
 TEST_F(SnapshotInstallerOfAFollower, StoresTheSnapshotRestoresItAndTellsTheCore) {
@@ -39,6 +48,25 @@ TEST_F(SnapshotInstallerOfAFollower, StoresTheSnapshotRestoresItAndTellsTheCore)
   EXPECT_EQ(installed.id, core::RequestId{4});
   EXPECT_FALSE(installed.error.has_value());
   EXPECT_FALSE(installer.busy());
+}
+
+TEST_F(SnapshotInstallerOfAFollower, RemovesOldSnapshotsAfterItHasToldTheCore) {
+  installer.start({4}, incoming(12));
+  send_until_the_restore_begins(12);
+  runtime->block_lane_until(Lane::snapshot, runtime->now() + std::chrono::hours{1});
+  settle();
+  EXPECT_FALSE(turn.take<core::SnapshotInstalled>().error.has_value());
+  EXPECT_EQ(snapshots->closes, 0U);
+  runtime->block_lane_until(Lane::snapshot, runtime->now());
+  settle();
+  EXPECT_EQ(snapshots->closes, 1U);
+}
+
+TEST_F(SnapshotInstallerOfAFollower, RemovesOldSnapshotsBeforeTheRestoreOnAFullDisk) {
+  logs->disk_is_full = true;
+  installer.start({4}, incoming(12));
+  send_until_the_restore_begins(12);
+  EXPECT_EQ(snapshots->closes, 1U);
 }
 
 TEST_F(SnapshotInstallerOfAFollower, TellsTheCoreWhenTheSnapshotIsIncomplete) {
@@ -71,6 +99,7 @@ TEST_F(SnapshotInstallerOfAFollower, KeepsTheStateWhenTheStateMachineRefusesTheS
             "the state machine cannot restore the snapshot of b up to 2/9: this is no state");
   EXPECT_FALSE(turn.failure.has_value());
   EXPECT_TRUE(snapshots->list()->empty());
+  EXPECT_EQ(snapshots->closes, 0U) << "the old snapshots stay";
   EXPECT_FALSE(installer.busy());
 }
 
@@ -85,15 +114,13 @@ TEST_F(SnapshotInstallerOfAFollower, StopsTheServerWhenTheStateBeforeIsLostToo) 
 TEST_F(SnapshotInstallerOfAFollower, RemovesASnapshotThatIsRefusedDuringAStop) {
   fsm->refuses_bytes = 12;
   installer.start({4}, incoming(12));
-  state->try_push(SharedBytes::take(std::vector<std::byte>(12)));
-  state->finish({});
-  while (!applier.long_work() && scheduler.run_next()) {
-  }
+  send_until_the_restore_begins(12);
   ASSERT_EQ(snapshots->list()->size(), 1U);
   installer.stop();
   settle();
   EXPECT_TRUE(turn.inputs.empty());
   EXPECT_TRUE(snapshots->list()->empty());
+  EXPECT_EQ(snapshots->closes, 0U) << "the old snapshots stay";
 }
 
 TEST_F(SnapshotInstallerOfAFollower, CancelsTheTransferWhenItsLeaderIsReplaced) {

@@ -11,10 +11,13 @@ namespace proa::driver {
 /// Stores on the snapshot lane. Each task takes one chunk, so that other tasks run in between.
 class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
  public:
-  using Ended = Fn<void(Result<std::string>)>;
+  using Ended = Fn<void(Result<Stored>)>;
 
-  Storing(LaneExecutor& lane, std::shared_ptr<SnapshotStore> snapshots, IncomingSnapshot incoming)
-      : lane_(lane), snapshots_(std::move(snapshots)), incoming_(std::move(incoming)) {}
+  Storing(LaneExecutor& lane, const SnapshotReceiverParts& parts, IncomingSnapshot incoming)
+      : lane_(lane),
+        snapshots_(parts.snapshots),
+        logs_(parts.logs),
+        incoming_(std::move(incoming)) {}
 
   void start(Ended ended) {
     ended_ = std::move(ended);
@@ -75,26 +78,28 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
     return snapshots_->create(core::stored_snapshot(incoming_.request));
   }
 
-  Result<std::string> close() {
+  Result<Stored> close() {
     if (received() != meta().size) {
       return fail(Errc::protocol_error, "the snapshot of " + incoming_.request.leader.id.value +
                                             " ended after " + std::to_string(received()) + " of " +
                                             std::to_string(meta().size) + " bytes");
     }
     PROA_TRY(write_held());
-    PROA_TRY(sink_->close());
-    return sink_->id();
+    // The state machine may need the space of the old snapshots for its own files.
+    PROA_TRY(logs_->has_space_for(meta().size) ? sink_->close_and_keep_old() : sink_->close());
+    return Stored{.id = sink_->id(), .sink = std::move(sink_)};
   }
 
-  void end(Result<std::string> result) {
+  void end(Result<Stored> result) {
     if (!result) pipe().stop(result.error());
     held_.clear();
-    sink_.reset();  // removes what was written, unless the sink is closed
+    sink_.reset();  // removes what was written
     if (ended_) std::exchange(ended_, {})(std::move(result));
   }
 
   LaneExecutor& lane_;
   std::shared_ptr<SnapshotStore> snapshots_;
+  std::shared_ptr<LogStore> logs_;
   IncomingSnapshot incoming_;
   std::unique_ptr<SnapshotSink> sink_;
   std::vector<SharedBytes> held_;  ///< received and not yet written
@@ -108,7 +113,7 @@ SnapshotReceiver::SnapshotReceiver(SnapshotReceiverParts parts, LaneExecutor& sn
     : parts_(std::move(parts)),
       snapshot_lane_(snapshot_lane),
       incoming_(std::move(incoming)),
-      storing_(std::make_shared<Storing>(snapshot_lane, parts_.snapshots, incoming_)),
+      storing_(std::make_shared<Storing>(snapshot_lane, parts_, incoming_)),
       timer_(parts_.runtime, [this] { check_after_lane(); }) {}
 
 SnapshotReceiver::~SnapshotReceiver() {
@@ -116,10 +121,9 @@ SnapshotReceiver::~SnapshotReceiver() {
   stop({.code = Errc::shutdown, .detail = "the snapshot is not wanted any more"});
 }
 
-void SnapshotReceiver::start(Fn<void(Result<std::string>)> stored) {
-  auto on_loop =
-      std::make_shared<Fn<void(Result<std::string>)>>(lifetime_.guard(std::move(stored)));
-  storing_->start([runtime = parts_.runtime, on_loop](Result<std::string> result) {
+void SnapshotReceiver::start(Fn<void(Result<Stored>)> stored) {
+  auto on_loop = std::make_shared<Fn<void(Result<Stored>)>>(lifetime_.guard(std::move(stored)));
+  storing_->start([runtime = parts_.runtime, on_loop](Result<Stored> result) {
     runtime->loop().post(
         [on_loop, result = std::move(result)]() mutable { (*on_loop)(std::move(result)); });
   });

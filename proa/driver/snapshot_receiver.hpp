@@ -10,6 +10,7 @@
 #include "proa/model/long_work.hpp"
 #include "proa/model/messages.hpp"
 #include "proa/port/byte_pipe.hpp"
+#include "proa/port/log_store.hpp"
 #include "proa/port/snapshot_store.hpp"
 
 namespace proa::driver {
@@ -17,6 +18,7 @@ namespace proa::driver {
 struct SnapshotReceiverParts {
   std::shared_ptr<Runtime> runtime = {};
   std::shared_ptr<SnapshotStore> snapshots = {};
+  std::shared_ptr<LogStore> logs = {};  ///< tells whether the disk has space
   std::shared_ptr<Logger> logger = {};
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
 };
@@ -42,8 +44,15 @@ class SnapshotReceiver {
   SnapshotReceiver(const SnapshotReceiver&) = delete;
   SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
 
-  /// Calls `stored` once, on the loop, with the id under which the snapshot is durable.
-  void start(Fn<void(Result<std::string>)> stored);
+  /// A durable snapshot.
+  struct Stored {
+    std::string id = {};
+    /// Its next close removes the old snapshots, which may take seconds. On a nearly full disk they
+    /// are removed already.
+    std::shared_ptr<SnapshotSink> sink = {};
+  };
+  /// Calls `stored` once, on the loop.
+  void start(Fn<void(Result<Stored>)> stored);
   void stop(Error why);  ///< `stored` is still called
   LongWork progress() const;
 

@@ -24,7 +24,10 @@ class CheckedSink final : public SnapshotSink {
   Result<void> close() override {
     return is_stored_ ? inner_->close() : store(&SnapshotSink::close);
   }
-  Result<void> close_and_keep_old() override { return store(&SnapshotSink::close_and_keep_old); }
+  Result<void> close_and_keep_old() override {
+    if (hooks_->keeps_old) hooks_->keeps_old();
+    return store(&SnapshotSink::close_and_keep_old);
+  }
   Result<void> cancel() override { return inner_->cancel(); }
   const std::string& id() const override { return inner_->id(); }
 

@@ -265,13 +265,14 @@ void SimCluster::open_stores(std::size_t server, Process& process) {
     if (on_install_) on_install_(server);
   };
   const auto restores = [this, server](LogIndex last) {
-    machines_[server]->limits.allow_one_more();
     return !on_restore_ || on_restore_(server, last);
   };
+  const auto keeps_old = [this, server] { machines_[server]->limits.allow_one_more(); };
   process.snapshots = std::make_shared<CheckedSnapshotStore>(
       std::move(snapshots), invariants_, server,
       SnapshotHooks{.installs = installs,
                     .restores = restores,
+                    .keeps_old = keeps_old,
                     .states_are_equal = options_.snapshots_are_equal});
   process.logs = std::make_shared<CheckedLogStore>(std::move(logs), invariants_, server);
   process.stable = std::make_shared<CheckedStableStore>(std::move(stable), invariants_, server,

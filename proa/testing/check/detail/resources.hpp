@@ -30,8 +30,8 @@ struct KeptFiles {
 };
 KeptFiles kept_on(const SimDisk& disk);
 
-/// Limits for the files on one disk. A crash, a failed operation or a user's restore may leave a
-/// file that the next start or the next snapshot removes, so each allows one more file until then.
+/// Limits for the files on one disk. A crash, a failed operation, an install or a user's restore
+/// may leave a file that is removed later, so each allows one more file until then.
 /// Threads: one.
 class DiskLimits {
  public:
