@@ -19,8 +19,8 @@ proa_library(store
           snapshot_meta_json.cpp storage.cpp wal.cpp wal_format.cpp wal_index.cpp
           wal_batch_records.cpp wal_records.cpp wal_recovery.cpp wal_segment.cpp wal_spares.cpp wal_writer.cpp
   TESTS   buffered_file_system_test.cpp file_snapshot_store_test.cpp file_stable_store_test.cpp log_outline_test.cpp
-          memory_stores_test.cpp peers_json_test.cpp snapshot_writes_test.cpp storage_test.cpp wal_damage_test.cpp
-          wal_format_test.cpp wal_full_disk_test.cpp wal_read_test.cpp wal_records_test.cpp
+          memory_stores_test.cpp peers_json_test.cpp snapshot_list_test.cpp snapshot_writes_test.cpp storage_test.cpp
+          wal_damage_test.cpp wal_format_test.cpp wal_full_disk_test.cpp wal_read_test.cpp wal_records_test.cpp
           wal_lost_segment_test.cpp wal_misplaced_batch_test.cpp wal_sizes_test.cpp wal_test.cpp
   TEST_DEPS testing
   LINK    Boost::json)

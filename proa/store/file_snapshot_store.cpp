@@ -168,7 +168,10 @@ class FileSnapshotStore::Folder {
       PROA_TRY(const bool there, files_->exists(store::join(path(entry.name), kMetaName)));
       if (!there) continue;
       auto meta = read_meta(entry.name);
-      if (!meta && meta.error().code == Errc::io_error) return fail(std::move(meta).error());
+      if (!meta && meta.error().code == Errc::io_error) {
+        // Another thread may have removed it as an old one.
+        if (files_->exists(path(entry.name)).value_or(true)) return fail(std::move(meta).error());
+      }
       if (!meta) continue;
       if (meta->meta.id == entry.name) {
         metas.push_back(std::move(meta->meta));

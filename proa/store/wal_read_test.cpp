@@ -3,72 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include "proa/store/detail/watched_files_test.hpp"
 #include "proa/store/wal.hpp"
-#include "proa/testing/sim/sim_file_system.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa {
 namespace {
-
-struct Watch {
-  Fn<void()> before_read = {};  ///< called once
-  std::string dropped = {};     ///< from the page cache, as ranges of MiB
-};
-
-class WatchedFile final : public File {
- public:
-  WatchedFile(std::unique_ptr<File> file, Watch& watch) : file_(std::move(file)), watch_(watch) {}
-  Result<std::size_t> read_at(std::uint64_t offset, std::span<std::byte> buffer) const override {
-    if (watch_.before_read) std::exchange(watch_.before_read, {})();
-    return file_->read_at(offset, buffer);
-  }
-  Result<void> write_at(std::uint64_t offset, std::span<const ByteView> pieces) override {
-    return file_->write_at(offset, pieces);
-  }
-  Result<void> sync() override { return file_->sync(); }
-  Result<void> truncate(std::uint64_t size) override { return file_->truncate(size); }
-  Result<std::uint64_t> size() const override { return file_->size(); }
-  const std::string& path() const override { return file_->path(); }
-  void drop_from_cache(std::uint64_t offset, std::uint64_t bytes) const override {
-    watch_.dropped +=
-        std::to_string(offset >> 20) + "-" + std::to_string((offset + bytes) >> 20) + " ";
-  }
-
- private:
-  std::unique_ptr<File> file_;
-  Watch& watch_;
-};
-
-class WatchedFiles final : public FileSystem {
- public:
-  explicit WatchedFiles(Watch& watch) : watch_(watch) {}
-  Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
-    PROA_TRY(std::unique_ptr<File> file, files_.open(path, mode));
-    return std::make_unique<WatchedFile>(std::move(file), watch_);
-  }
-  Result<bool> exists(const std::string& path) override { return files_.exists(path); }
-  Result<void> create_directories(const std::string& path) override {
-    return files_.create_directories(path);
-  }
-  Result<std::vector<DirectoryEntry>> list(const std::string& path) override {
-    return files_.list(path);
-  }
-  Result<void> rename(const std::string& from, const std::string& to) override {
-    return files_.rename(from, to);
-  }
-  Result<void> remove(const std::string& path) override { return files_.remove(path); }
-  Result<void> sync_directory(const std::string& path) override {
-    return files_.sync_directory(path);
-  }
-  Result<std::unique_ptr<FileLock>> lock(const std::string& path) override {
-    return files_.lock(path);
-  }
-  std::size_t block_bytes(const std::string& path) override { return files_.block_bytes(path); }
-
- private:
-  testing::SimFileSystem files_{std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1)};
-  Watch& watch_;
-};
 
 class WalInterrupted : public ::testing::Test {
  protected:
