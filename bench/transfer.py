@@ -13,9 +13,11 @@ from tables import Bar, table
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
 sys.path[:0] = [str(TESTS), str(TESTS / "program")]
-from servers import Cluster  # noqa: E402
+from servers import WAIT, Cluster  # noqa: E402
 
 VALUE_BYTES = 1 << 20
+SNAPSHOTS_KEPT = 2
+POLL_SECONDS = 0.01
 
 
 class Transfer(NamedTuple):
@@ -26,6 +28,15 @@ class Transfer(NamedTuple):
     restored: float
     copied_from_disk: float
     copied: float
+
+
+def wait_for_removal(snapshots: pathlib.Path) -> None:
+    """The follower removes an old snapshot after its restore. That would slow down the copies."""
+    deadline = time.monotonic() + WAIT
+    while len(list(snapshots.iterdir())) > SNAPSHOTS_KEPT:
+        if time.monotonic() > deadline:
+            raise RuntimeError(f"{snapshots} has more than {SNAPSHOTS_KEPT} snapshots after {WAIT} s")
+        time.sleep(POLL_SECONDS)
 
 
 def one_transfer(cluster: Cluster, leader: str, follower: str) -> Transfer:
@@ -41,7 +52,9 @@ def one_transfer(cluster: Cluster, leader: str, follower: str) -> Transfer:
     begun = time.time()
     process.wait_line("restored a snapshot up to")
     restored = time.time()
-    meta = max(cluster.member(follower).data.glob("snapshots/*/meta.json"), key=lambda at: at.stat().st_mtime)
+    snapshots = cluster.member(follower).data / "snapshots"
+    wait_for_removal(snapshots)
+    meta = max(snapshots.glob("*/meta.json"), key=lambda at: at.stat().st_mtime)
     files = meta.with_name("state.bin"), cluster.directory / "copy"
     return Transfer(begun - started, meta.stat().st_mtime - started, restored - started,
                     seconds_of_copy(*files, is_cached=False), seconds_of_copy(*files))
