@@ -6,10 +6,13 @@ import contextlib
 import pathlib
 import shutil
 import signal
+import statistics
 import subprocess
 import sys
 import time
+from typing import NamedTuple
 
+import plot
 from tables import Bar, table
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
@@ -20,7 +23,17 @@ from servers import WAIT, Client, Cluster, Process  # noqa: E402
 LOAD = ("-c", "50", "-d", "1024", "-r", "10000", "-t", "set", "-l", "-q")
 PAUSE_SECONDS = 0.4  # of the slow follower, after which it runs for as long
 POLL_SECONDS = 0.01
-Peaks = dict[str, list[float]]  # MiB in each third of the run, by role of the server
+ROLES = ("leader", "slow follower", "restarting follower")
+
+
+class Cycle(NamedTuple):
+    """One restart of a follower, a snapshot on each server, and the pauses of the other follower."""
+
+    minute: float  # of its beginning
+    peaks: dict[str, float]  # MiB by role of the server
+
+
+Thirds = list[list[Cycle]]  # of a run; none is empty
 
 
 def mebibytes(server: Process, field: str) -> float:
@@ -84,30 +97,29 @@ def disturb(cluster: Cluster, slow: str, restarting: Peak, pauses: int) -> None:
             time.sleep(PAUSE_SECONDS)
 
 
-def measure(program: pathlib.Path, folder: pathlib.Path, seconds: float, pauses: int) -> Peaks:
-    """`pauses`: of the slow follower, between two restarts of the other one."""
+def measure(program: pathlib.Path, folder: pathlib.Path, seconds: float, pauses: int) -> Thirds:
+    """`pauses`: of the slow follower in each cycle."""
     cluster = Cluster(program, folder)
     load = None
     try:
         cluster.start_all()
         leader = cluster.wait_leader()
         slow, restarting = (member.name for member in cluster.members if member.name != leader)
-        servers = {"leader": Peak(cluster, leader), "slow follower": Peak(cluster, slow),
-                   "restarting follower": Peak(cluster, restarting)}
+        servers = {role: Peak(cluster, name)
+                   for role, name in zip(ROLES, (leader, slow, restarting), strict=True)}
         load = subprocess.Popen(["redis-benchmark", "-p", str(cluster.member(leader).clients), *LOAD],
                                 stdout=subprocess.DEVNULL)
-        peaks: Peaks = {role: [] for role in servers}
-        for _ in range(3):
-            for peak in servers.values():
-                peak.begin()
-            end = time.monotonic() + seconds / 3
-            while time.monotonic() < end:
+        began = time.monotonic()
+        thirds: Thirds = [[], [], []]
+        for number, third in enumerate(thirds, start=1):
+            while (now := time.monotonic() - began) < number * seconds / 3 or not third:
+                for peak in servers.values():
+                    peak.begin()
                 disturb(cluster, slow, servers["restarting follower"], pauses)
                 if load.poll() is not None:
                     raise RuntimeError(f"redis-benchmark ended with status {load.returncode}")
-            for role, peak in servers.items():
-                peaks[role].append(peak.so_far())
-        return peaks
+                third.append(Cycle(now / 60, {role: peak.so_far() for role, peak in servers.items()}))
+        return thirds
     finally:
         if load is not None:
             load.kill()
@@ -115,12 +127,34 @@ def measure(program: pathlib.Path, folder: pathlib.Path, seconds: float, pauses:
         cluster.close()
 
 
-def memory_table(peaks: Peaks) -> str:
-    return table(("Peak of the memory, MiB", "First third", "Second third", "Last third"),
-                 [(role, *(f"{peak:.0f}" for peak in of)) for role, of in peaks.items()])
+def medians(thirds: Thirds, role: str) -> list[float]:
+    return [statistics.median(cycle.peaks[role] for cycle in third) for third in thirds]
 
 
-def memory_bar(peaks: Peaks | None, why: str = "") -> Bar:
-    """Without peaks: the bar that was skipped."""
-    growth = max(last / second for _, second, last in peaks.values()) if peaks else None
-    return Bar("memory: last third of the run / second third", 1.1, growth, at_most=True, why=why)
+def highest(thirds: Thirds, role: str) -> list[float]:
+    return [max(cycle.peaks[role] for cycle in third) for third in thirds]
+
+
+def memory_table(thirds: Thirds) -> str:
+    def cells(role: str) -> list[str]:
+        pairs = zip(medians(thirds, role), highest(thirds, role), strict=True)
+        return [role, *(f"{median:.0f} / {most:.0f}" for median, most in pairs)]
+
+    return table(("Peaks of the cycles in MiB, median / highest", "First third", "Second third",
+                  "Last third"), [cells(role) for role in ROLES])
+
+
+def memory_plot(thirds: Thirds) -> str:
+    return plot.over_time("peak of each cycle in MiB", {
+        role: [(cycle.minute, cycle.peaks[role]) for third in thirds for cycle in third] for role in ROLES})
+
+
+def memory_bars(thirds: Thirds, why: str = "") -> list[Bar]:
+    """The server that grew most counts. Without thirds: the bars that were skipped."""
+    bars = []
+    for name, peaks_of in (("median", medians), ("highest", highest)):
+        peaks = [peaks_of(thirds, role) for role in ROLES if thirds]
+        growth = max((last / second for _, second, last in peaks), default=None)
+        bars.append(Bar(f"memory, {name} peak: last third of the run / second third", 1.1, growth,
+                        at_most=True, why=why))
+    return bars

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""The bars, tables and the plot that run.py makes of its figures."""
+"""The bars, tables and plots that run.py makes of its figures."""
 
 from __future__ import annotations
 
+import itertools
 import pathlib
 import sys
 import unittest
@@ -12,6 +13,7 @@ import beside_etcd
 import loads
 import long_log
 import machine
+import memory
 import peak_memory
 import plot
 import tables
@@ -131,6 +133,36 @@ class Report(unittest.TestCase):
     def test_the_plot_has_a_line_for_each_program(self) -> None:
         picture = xml.dom.minidom.parseString(plot.plot(writes.rates([start(600, 100)])))
         self.assertEqual(len(picture.getElementsByTagName("polyline")), 4)
+
+
+def thirds(*peaks_of_leader: list[float]) -> memory.Thirds:
+    """Each cycle takes a minute. The followers always have 70 MiB."""
+    minutes = itertools.count()
+    return [[memory.Cycle(next(minutes), dict.fromkeys(memory.ROLES, 70.0) | {"leader": peak})
+             for peak in third] for third in peaks_of_leader]
+
+
+class Memory(unittest.TestCase):
+    def figures(self, run: memory.Thirds) -> list[float | None]:
+        return [bar.figure for bar in memory.memory_bars(run)]
+
+    def test_one_short_peak_misses_only_the_bar_for_the_highest(self) -> None:
+        self.assertEqual(self.figures(thirds([10], [50, 50, 50], [50, 60, 50])), [1, 1.2])
+
+    def test_one_short_peak_does_not_hide_growth(self) -> None:
+        self.assertEqual(self.figures(thirds([10], [50, 70, 50], [58, 60, 62])), [1.2, 1])
+
+    def test_both_bars_are_skipped_without_a_run(self) -> None:
+        self.assertEqual(self.figures([]), [None, None])
+
+    def test_the_table_has_the_median_and_the_highest_peak(self) -> None:
+        self.assertRegex(memory.memory_table(thirds([10], [50, 70, 51], [58])),
+                         r"leader +\| +10 / 10 \| +51 / 70 \| +58 / 58 \|")
+
+    def test_the_plot_begins_at_zero_and_has_a_point_for_each_cycle(self) -> None:
+        picture = xml.dom.minidom.parseString(memory.memory_plot(thirds([0], [50], [95])))
+        leader, _, _ = picture.getElementsByTagName("polyline")
+        self.assertEqual(leader.getAttribute("points"), "90.0,370.0 335.0,200.0 580.0,47.0")
 
 
 def program(rows: str, status: int = 0) -> list[str]:

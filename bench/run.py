@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Proa beside the bare write path, hashicorp/raft, redis-server and etcd.
 
-    bench/run.py BIN-FOLDER [--quick] [--only PART ...] [--data DIR] [--docs]
+    bench/run.py BIN-FOLDER [--quick] [--only PART ...] [--data DIR] [--docs] [--minutes 10]
                  [--starts 11] [--seconds 2] [--clients 1 16 256 1024] [--proposers loop thread]
                  [--against OTHER-BIN-FOLDER]
 
@@ -9,9 +9,9 @@ Prints tables and the project's bars, met or missed. The parts are writes, machi
 loads, tail, server, commands, setups, distance, disks, batches, pipeline, etcd, pauses, bursts, start,
 restart, memory, restores, catchup, transfer and failover.
 Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
---docs also writes tables, bars and a plot to docs/. The second line of options is for writes, machine and
-peak; --against also measures the programs of another build, for writes, commands, setups, distance, disks,
-batches and catchup.
+--docs also writes tables, bars and plots to docs/. --minutes is for memory. The second line of options is for
+writes, machine and peak; --against also measures the programs of another build, for writes, commands, setups,
+distance, disks, batches and catchup.
 The exit status is 1 only if a command failed.
 """
 
@@ -51,7 +51,6 @@ import transfer
 import writes
 
 DOCS = pathlib.Path(__file__).resolve().parents[1] / "docs"
-PICTURE = "images/performance.svg"
 KINDS = ("loop", "thread")
 COMPACT_BYTES = 200_000_000  # of log between two snapshots
 NO_SLOW_DISKS = "Slow disks are skipped: slow_sync.so is missing; build the target slow_sync."
@@ -63,6 +62,12 @@ def folder_for(arguments, part):
     print(f"measures: {part}", file=sys.stderr, flush=True)
     with tempfile.TemporaryDirectory(prefix="proa-bench-", dir=arguments.data) as folder:
         yield pathlib.Path(folder)
+
+
+def picture(name: str, description: str, svg: str) -> str:
+    """Stores the picture in the manual, and returns the Markdown that shows it."""
+    (DOCS / "images" / f"{name}.svg").write_text(svg, encoding="utf-8")
+    return f"![{description}](images/{name}.svg)"
 
 
 def starts_of(arguments):
@@ -85,9 +90,8 @@ def measure_writes(arguments):
     text = [f"Writes of 256 bytes on three servers, each write synced; medians, starts: {len(starts)}",
             writes.write_table(starts)]
     if arguments.docs:
-        (DOCS / PICTURE).parent.mkdir(exist_ok=True)
-        (DOCS / PICTURE).write_text(plot.plot(writes.rates(starts)), encoding="utf-8")
-        text.append(f"![Commits a second by number of clients]({PICTURE})")
+        text.append(picture("performance", "Commits a second by number of clients",
+                            plot.plot(writes.rates(starts))))
     if "loop" in arguments.proposers:
         text += ["Median microseconds from the leader's inbox until a round of commands has passed each\n"
                  "stage; `disk` is one write and sync alone, `follower` one request to a follower:",
@@ -261,13 +265,15 @@ def measure_restart(arguments: argparse.Namespace) -> tuple[list[str], list[tabl
 
 def measure_memory(arguments):
     if why := memory.missing():
-        return [], [memory.memory_bar(None, why)]
-    seconds = 3 if arguments.quick else 600
+        return [], memory.memory_bars([], why)
+    seconds = 3 if arguments.quick else 60 * arguments.minutes
     with folder_for(arguments, "memory") as folder:
-        peaks = memory.measure(arguments.binaries / "proa", folder, seconds,
-                               pauses=1 if arguments.quick else 3)
-    return ([f"Memory in a run of {seconds} seconds with snapshots, a slow and a restarting follower:",
-             memory.memory_table(peaks)], [memory.memory_bar(peaks)])
+        thirds = memory.measure(arguments.binaries / "proa", folder, seconds,
+                                pauses=1 if arguments.quick else 3)
+    text = [f"A run of {seconds} seconds with {sum(map(len, thirds))} cycles:", memory.memory_table(thirds)]
+    if arguments.docs:
+        text.append(picture("memory", "The peak of the memory in each cycle", memory.memory_plot(thirds)))
+    return text, memory.memory_bars(thirds)
 
 
 def measure_restores(arguments):
@@ -322,6 +328,7 @@ def parse_arguments():
                         help=f"any of: {' '.join(PARTS)}")
     parser.add_argument("--data", default=".", help="a folder on the disk to measure")
     parser.add_argument("--docs", action="store_true", help="write the figures to docs/performance.md")
+    parser.add_argument("--minutes", type=int, default=10, help="of the part memory")
     parser.add_argument("--starts", type=int, help="11, or 1 with --quick")
     parser.add_argument("--seconds", type=float, help="measured time of a run: 2, or 0.1 with --quick")
     parser.add_argument("--clients", type=int, nargs="+", default=[1, 16, 256, 1024])
