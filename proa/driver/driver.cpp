@@ -85,9 +85,9 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
       snapshot_pause_(parts_.runtime, parts_.config.logger),
       installer_({.runtime = parts_.runtime,
                   .snapshots = parts_.snapshots,
-                  .logs = parts_.logs,
                   .logger = parts_.config.logger,
-                  .metrics = parts_.config.metrics},
+                  .metrics = parts_.config.metrics,
+                  .logs = parts_.logs},
                  {.applier = applier_,
                   .callers = callers_,
                   .snapshot_lane = *lanes_.snapshot,
@@ -449,11 +449,11 @@ ResourceUse Driver::resource_use() const {
           .undurable_entries = previous(log_cache_.next_index()).value - view_.durable_index.value,
           .waiting_writes = writer_.waiting(),
           .fsm_tasks = applier_.fsm_tasks(),
-          .parts_read_ahead = applier_.parts_read_ahead(),
           .open_requests = requests_.size(),
           .links = links_.size(),
           .requests_on_a_link = links_.most_unanswered(),
-          .has_distant_rounds = proposer_.overlaps_rounds()};
+          .has_distant_rounds = proposer_.overlaps_rounds(),
+          .parts_read_ahead = applier_.parts_read_ahead()};
 }
 
 }  // namespace proa::driver

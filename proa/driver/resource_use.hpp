@@ -23,14 +23,15 @@ struct ResourceUse {
   std::size_t log_cache_bytes = 0;
   std::size_t undurable_bytes = 0;  ///< of these
   std::size_t undurable_entries = 0;
-  std::size_t waiting_writes = 0;    ///< LogWriter::waiting()
-  std::size_t fsm_tasks = 0;         ///< Applier::fsm_tasks()
-  std::size_t parts_read_ahead = 0;  ///< for the state machine
+  std::size_t waiting_writes = 0;  ///< LogWriter::waiting()
+  std::size_t fsm_tasks = 0;       ///< Applier::fsm_tasks()
   // Other servers.
   std::size_t open_requests = 0;  ///< from them, without an answer yet
   std::size_t links = 0;
   std::size_t requests_on_a_link = 0;  ///< unanswered, on the link with most of them
   bool has_distant_rounds = false;     ///< ProposalBatcher::overlaps()
+  // For the state machine.
+  std::size_t parts_read_ahead = 0;
 };
 
 }  // namespace proa::driver

@@ -18,8 +18,7 @@ void SnapshotInstaller::start(core::RequestId id, const IncomingSnapshot& incomi
       .id = id,
       .request = incoming.request,
       .receiver = std::make_unique<SnapshotReceiver>(parts_, around_.snapshot_lane, incoming)});
-  install_->receiver->start(
-      [this](Result<SnapshotReceiver::Stored> stored) { on_stored(std::move(stored)); });
+  install_->receiver->start([this](Result<std::string> stored) { on_stored(std::move(stored)); });
 }
 
 void SnapshotInstaller::on_next_request(const InstallSnapshotRequest& request,
@@ -39,16 +38,13 @@ void SnapshotInstaller::cancel(const std::string& why) {
   install_->receiver->stop({.code = Errc::protocol_error, .detail = "cancelled: " + why});
 }
 
-void SnapshotInstaller::on_stored(Result<SnapshotReceiver::Stored> stored) {
+void SnapshotInstaller::on_stored(Result<std::string> id) {
+  if (id) install_->sink = install_->receiver->take_sink();
   install_->receiver.reset();
-  if (stored) {
-    install_->sink = std::move(stored->sink);
-    return restore(stored->id);
-  }
-  Error why = std::move(stored).error();
-  log(*parts_.logger, LogLevel::warn, "a snapshot was not received: " + to_string(why));
-  if (why.code == Errc::io_error) around_.pause.refuse_next(why);  // a full disk
-  const core::SnapshotInstalled failed{.id = install_->id, .error = std::move(why)};
+  if (id) return restore(*id);
+  log(*parts_.logger, LogLevel::warn, "a snapshot was not received: " + to_string(id.error()));
+  if (id.error().code == Errc::io_error) around_.pause.refuse_next(id.error());  // a full disk
+  const core::SnapshotInstalled failed{.id = install_->id, .error = std::move(id).error()};
   install_.reset();
   around_.turn.step(failed);
 }

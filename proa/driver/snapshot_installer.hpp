@@ -53,7 +53,7 @@ class SnapshotInstaller {
     std::shared_ptr<SnapshotSink> sink = {};          ///< of the stored snapshot
   };
   void cancel(const std::string& why);
-  void on_stored(Result<SnapshotReceiver::Stored> stored);
+  void on_stored(Result<std::string> id);
   void restore(const std::string& id);
   void on_restored(const std::string& id, Result<void> result);
   void discard(const std::string& id, Error why);

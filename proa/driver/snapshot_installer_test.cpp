@@ -30,7 +30,7 @@ struct SnapshotInstallerOfAFollower : PartsOfADriver {
   std::shared_ptr<BytePipe> state = std::make_shared<BytePipe>();
   SnapshotPause pause{runtime, logger};
   SnapshotInstaller installer{
-      {.runtime = runtime, .snapshots = snapshots, .logs = logs, .logger = logger},
+      {.runtime = runtime, .snapshots = snapshots, .logger = logger, .logs = logs},
       {.applier = applier,
        .callers = callers,
        .snapshot_lane = *snapshot_lane,
@@ -66,6 +66,17 @@ TEST_F(SnapshotInstallerOfAFollower, RemovesOldSnapshotsBeforeTheRestoreOnAFullD
   logs->disk_is_full = true;
   installer.start({4}, incoming(12));
   send_until_the_restore_begins(12);
+  EXPECT_EQ(snapshots->closes, 1U);
+}
+
+TEST_F(SnapshotInstallerOfAFollower, AReceiverWithoutALogRemovesOldSnapshotsAtOnce) {
+  SnapshotReceiver receiver({.runtime = runtime, .snapshots = snapshots, .logger = logger},
+                            *snapshot_lane, incoming(12));
+  std::string id;
+  receiver.start([&id](const Result<std::string>& stored) { id = stored.value_or(""); });
+  send_state(12);
+  ASSERT_EQ(snapshots->list()->size(), 1U);
+  EXPECT_EQ(id, snapshots->list()->front().id);
   EXPECT_EQ(snapshots->closes, 1U);
 }
 

@@ -11,7 +11,7 @@ namespace proa::driver {
 /// Stores on the snapshot lane. Each task takes one chunk, so that other tasks run in between.
 class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
  public:
-  using Ended = Fn<void(Result<Stored>)>;
+  using Ended = Fn<void(Result<std::string>)>;
 
   Storing(LaneExecutor& lane, const SnapshotReceiverParts& parts, IncomingSnapshot incoming)
       : lane_(lane),
@@ -25,6 +25,8 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
   }
   /// Any thread.
   std::uint64_t received() const { return received_.copy(); }
+  /// Any thread, after the end.
+  std::unique_ptr<SnapshotSink> take_sink() { return std::move(sink_); }
 
  private:
   /// A FileSnapshotStore writes this many full chunks at once, without its buffer.
@@ -78,7 +80,7 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
     return snapshots_->create(core::stored_snapshot(incoming_.request));
   }
 
-  Result<Stored> close() {
+  Result<std::string> close() {
     if (received() != meta().size) {
       return fail(Errc::protocol_error, "the snapshot of " + incoming_.request.leader.id.value +
                                             " ended after " + std::to_string(received()) + " of " +
@@ -86,14 +88,15 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
     }
     PROA_TRY(write_held());
     // The state machine may need the space of the old snapshots for its own files.
-    PROA_TRY(logs_->has_space_for(meta().size) ? sink_->close_and_keep_old() : sink_->close());
-    return Stored{.id = sink_->id(), .sink = std::move(sink_)};
+    const bool keeps_old = logs_ != nullptr && logs_->has_space_for(meta().size);
+    PROA_TRY(keeps_old ? sink_->close_and_keep_old() : sink_->close());
+    return sink_->id();
   }
 
-  void end(Result<Stored> result) {
+  void end(Result<std::string> result) {
     if (!result) pipe().stop(result.error());
     held_.clear();
-    sink_.reset();  // removes what was written
+    if (!result) sink_.reset();  // removes what was written
     if (ended_) std::exchange(ended_, {})(std::move(result));
   }
 
@@ -121,14 +124,17 @@ SnapshotReceiver::~SnapshotReceiver() {
   stop({.code = Errc::shutdown, .detail = "the snapshot is not wanted any more"});
 }
 
-void SnapshotReceiver::start(Fn<void(Result<Stored>)> stored) {
-  auto on_loop = std::make_shared<Fn<void(Result<Stored>)>>(lifetime_.guard(std::move(stored)));
-  storing_->start([runtime = parts_.runtime, on_loop](Result<Stored> result) {
+void SnapshotReceiver::start(Fn<void(Result<std::string>)> stored) {
+  auto on_loop =
+      std::make_shared<Fn<void(Result<std::string>)>>(lifetime_.guard(std::move(stored)));
+  storing_->start([runtime = parts_.runtime, on_loop](Result<std::string> result) {
     runtime->loop().post(
         [on_loop, result = std::move(result)]() mutable { (*on_loop)(std::move(result)); });
   });
   timer_.arm(parts_.runtime->now() + kSilenceMax);
 }
+
+std::unique_ptr<SnapshotSink> SnapshotReceiver::take_sink() { return storing_->take_sink(); }
 
 LongWork SnapshotReceiver::progress() const {
   return {.kind = LongWork::Kind::receive_snapshot,

@@ -18,9 +18,10 @@ namespace proa::driver {
 struct SnapshotReceiverParts {
   std::shared_ptr<Runtime> runtime = {};
   std::shared_ptr<SnapshotStore> snapshots = {};
-  std::shared_ptr<LogStore> logs = {};  ///< tells whether the disk has space
   std::shared_ptr<Logger> logger = {};
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
+  /// If this log has space for the snapshot's size, the old snapshots stay: see take_sink.
+  std::shared_ptr<LogStore> logs = {};
 };
 
 /// A snapshot that a leader sends.
@@ -44,15 +45,11 @@ class SnapshotReceiver {
   SnapshotReceiver(const SnapshotReceiver&) = delete;
   SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
 
-  /// A durable snapshot.
-  struct Stored {
-    std::string id = {};
-    /// Its next close removes the old snapshots, which may take seconds. On a nearly full disk they
-    /// are removed already.
-    std::shared_ptr<SnapshotSink> sink = {};
-  };
-  /// Calls `stored` once, on the loop.
-  void start(Fn<void(Result<Stored>)> stored);
+  /// Calls `stored` once, on the loop, with the id under which the snapshot is durable.
+  void start(Fn<void(Result<std::string>)> stored);
+  /// Only after `stored` was called with an id. The next close of this sink removes the old
+  /// snapshots that have stayed, which may take seconds.
+  std::unique_ptr<SnapshotSink> take_sink();
   void stop(Error why);  ///< `stored` is still called
   LongWork progress() const;
 

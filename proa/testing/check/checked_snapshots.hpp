@@ -13,8 +13,8 @@ struct SnapshotHooks {
   std::function<void()> installs = {};  ///< the snapshot comes from a leader
   /// The snapshot comes from a user's restore. False makes the store fail.
   std::function<bool(LogIndex last)> restores = {};
-  std::function<void()> keeps_old = {};  ///< the old snapshots are removed later
   bool states_are_equal = true;          ///< equal states give equal bytes
+  std::function<void()> keeps_old = {};  ///< the old snapshots are removed later
 };
 
 /// Reports to the invariants which snapshots a store confirms as durable, and which ones it has

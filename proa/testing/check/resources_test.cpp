@@ -37,10 +37,10 @@ TEST_F(ResourcesOfAServer, MayReachEachLimit) {
                     .undurable_entries = 3,
                     .waiting_writes = 3 + 64,
                     .fsm_tasks = 4,
-                    .parts_read_ahead = 2,
                     .open_requests = 4 * 3 * 48,
                     .links = 6,
-                    .requests_on_a_link = 48}),
+                    .requests_on_a_link = 48,
+                    .parts_read_ahead = 2}),
             "");
 }
 

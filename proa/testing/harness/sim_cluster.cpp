@@ -272,8 +272,8 @@ void SimCluster::open_stores(std::size_t server, Process& process) {
       std::move(snapshots), invariants_, server,
       SnapshotHooks{.installs = installs,
                     .restores = restores,
-                    .keeps_old = keeps_old,
-                    .states_are_equal = options_.snapshots_are_equal});
+                    .states_are_equal = options_.snapshots_are_equal,
+                    .keeps_old = keeps_old});
   process.logs = std::make_shared<CheckedLogStore>(std::move(logs), invariants_, server);
   process.stable = std::make_shared<CheckedStableStore>(std::move(stable), invariants_, server,
                                                         &driver::load_hard_state);
