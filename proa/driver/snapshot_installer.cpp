@@ -14,10 +14,13 @@ void SnapshotInstaller::start(core::RequestId id, const IncomingSnapshot& incomi
   log(*parts_.logger, LogLevel::info,
       "receives a snapshot of " + incoming.request.leader.id.value + " up to " +
           to_string(snapshot.last) + ", " + std::to_string(snapshot.size) + " bytes");
-  install_.emplace(Install{
-      .id = id,
-      .request = incoming.request,
-      .receiver = std::make_unique<SnapshotReceiver>(parts_, around_.snapshot_lane, incoming)});
+  SnapshotReceiverParts parts = parts_;
+  if (was_refused_)
+    parts.logs = nullptr;  // that restore may have lacked the space of old snapshots
+  install_.emplace(Install{.id = id,
+                           .request = incoming.request,
+                           .receiver = std::make_unique<SnapshotReceiver>(
+                               std::move(parts), around_.snapshot_lane, incoming)});
   install_->receiver->start([this](Result<std::string> stored) { on_stored(std::move(stored)); });
 }
 
@@ -63,6 +66,7 @@ void SnapshotInstaller::restore(const std::string& id) {
 /// The server stops if the state machine may hold half a state. Callers whose entries the snapshot
 /// covers get no response, because the state machine never ran those entries.
 void SnapshotInstaller::on_restored(const std::string& id, Result<void> result) {
+  was_refused_ = !result;
   if (!result) {
     Error& error = result.error();
     error.detail = "the state machine cannot restore the snapshot of " +
@@ -72,8 +76,10 @@ void SnapshotInstaller::on_restored(const std::string& id, Result<void> result) 
     return discard(id, std::move(error));
   }
   Install done = *std::exchange(install_, std::nullopt);
-  // Removes the old snapshots. A second close does not fail.
-  around_.snapshot_lane.post([sink = std::move(done.sink)] { (void)sink->close(); });
+  if (done.sink != nullptr) {
+    // Removes the old snapshots. A second close does not fail.
+    around_.snapshot_lane.post([sink = std::move(done.sink)] { (void)sink->close(); });
+  }
   const LogPosition last = done.request.snapshot.last;
   log(*parts_.logger, LogLevel::info, "restored a snapshot up to " + to_string(last));
   parts_.metrics->set_gauge(metric::kSnapshotBytes, metric_value(done.request.snapshot.size));

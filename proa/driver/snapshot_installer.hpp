@@ -50,7 +50,7 @@ class SnapshotInstaller {
     InstallSnapshotRequest request = {};
     std::unique_ptr<SnapshotReceiver> receiver = {};  ///< nullptr once the snapshot is stored
     bool had_snapshot = false;                        ///< at that moment
-    std::shared_ptr<SnapshotSink> sink = {};          ///< of the stored snapshot
+    std::shared_ptr<SnapshotSink> sink = {};          ///< see SnapshotReceiver::take_sink
   };
   void cancel(const std::string& why);
   void on_stored(Result<std::string> id);
@@ -64,6 +64,7 @@ class SnapshotInstaller {
   Surroundings around_;
   Fn<bool()> has_snapshot_;
   std::optional<Install> install_;
+  bool was_refused_ = false;  ///< the last snapshot that the state machine got
   bool has_stopped_ = false;
   Lifetime lifetime_;
 };

@@ -69,6 +69,32 @@ TEST_F(SnapshotInstallerOfAFollower, RemovesOldSnapshotsBeforeTheRestoreOnAFullD
   EXPECT_EQ(snapshots->closes, 1U);
 }
 
+TEST_F(SnapshotInstallerOfAFollower, ClosesTheSinkOnceIfTheStoreAllowsNoLateRemoval) {
+  snapshots->removes_late = false;
+  installer.start({4}, incoming(12));
+  send_until_the_restore_begins(12);
+  EXPECT_EQ(snapshots->closes, 1U);
+  settle();
+  EXPECT_FALSE(turn.take<core::SnapshotInstalled>().error.has_value());
+  EXPECT_EQ(snapshots->closes, 1U);
+}
+
+TEST_F(SnapshotInstallerOfAFollower, RemovesOldSnapshotsBeforeTheRestoreThatFollowsARefusal) {
+  const auto closes_before_restore = [this](std::size_t bytes) {
+    state = std::make_shared<BytePipe>();
+    snapshots->closes = 0;
+    installer.start({4}, incoming(bytes));
+    send_until_the_restore_begins(bytes);
+    const std::size_t closes = snapshots->closes;
+    settle();
+    return closes;
+  };
+  fsm->refuses_bytes = 12;
+  EXPECT_EQ(closes_before_restore(12), 0U);
+  EXPECT_EQ(closes_before_restore(13), 1U);
+  EXPECT_EQ(closes_before_restore(13), 0U);
+}
+
 TEST_F(SnapshotInstallerOfAFollower, AReceiverWithoutALogRemovesOldSnapshotsAtOnce) {
   SnapshotReceiver receiver({.runtime = runtime, .snapshots = snapshots, .logger = logger},
                             *snapshot_lane, incoming(12));

@@ -88,15 +88,16 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
     }
     PROA_TRY(write_held());
     // The state machine may need the space of the old snapshots for its own files.
-    const bool keeps_old = logs_ != nullptr && logs_->has_space_for(meta().size);
-    PROA_TRY(keeps_old ? sink_->close_and_keep_old() : sink_->close());
+    keeps_old_ =
+        snapshots_->allows_late_removal() && logs_ != nullptr && logs_->has_space_for(meta().size);
+    PROA_TRY(keeps_old_ ? sink_->close_and_keep_old() : sink_->close());
     return sink_->id();
   }
 
   void end(Result<std::string> result) {
     if (!result) pipe().stop(result.error());
     held_.clear();
-    if (!result) sink_.reset();  // removes what was written
+    if (!result || !keeps_old_) sink_.reset();  // removes what was written, unless it is closed
     if (ended_) std::exchange(ended_, {})(std::move(result));
   }
 
@@ -108,6 +109,7 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
   std::vector<SharedBytes> held_;  ///< received and not yet written
   std::uint64_t chunks_ = 0;       ///< all that were received
   Guarded<std::uint64_t> received_;
+  bool keeps_old_ = false;
   Ended ended_ = {};
 };
 

@@ -20,7 +20,8 @@ struct SnapshotReceiverParts {
   std::shared_ptr<SnapshotStore> snapshots = {};
   std::shared_ptr<Logger> logger = {};
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
-  /// If this log has space for the snapshot's size, the old snapshots stay: see take_sink.
+  /// The old snapshots stay if this log has space for the snapshot's size and the store allows it.
+  /// With nullptr they are removed at once.
   std::shared_ptr<LogStore> logs = {};
 };
 
@@ -48,7 +49,7 @@ class SnapshotReceiver {
   /// Calls `stored` once, on the loop, with the id under which the snapshot is durable.
   void start(Fn<void(Result<std::string>)> stored);
   /// Only after `stored` was called with an id. The next close of this sink removes the old
-  /// snapshots that have stayed, which may take seconds.
+  /// snapshots, which may take seconds. nullptr: they are removed already.
   std::unique_ptr<SnapshotSink> take_sink();
   void stop(Error why);  ///< `stored` is still called
   LongWork progress() const;

@@ -62,6 +62,10 @@ class SnapshotStore {
   virtual Result<OpenSnapshot> open_with_late_check(const std::string& id) const {
     return open(id);
   }
+  /// True lets a follower restore a received snapshot before old ones are removed. It then calls
+  /// close_and_keep_old, opens the snapshot while the sink lives, and calls close after a restore
+  /// that succeeds. After a refusal or a stop, any thread may destroy the sink.
+  virtual bool allows_late_removal() const { return false; }
 };
 
 }  // namespace proa
