@@ -48,6 +48,7 @@ struct PartsOfADriver : ::testing::Test {
     callers.fail_entries_from({}, shutdown_error(Outcome::unknown));
     callers.fail_calls();
     turn.end();
+    runtime->kill();  // waiting tasks own the runtime
   }
 
   /// Runs the loop and the lanes for a millisecond, then ends the turn.
