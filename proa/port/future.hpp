@@ -19,8 +19,7 @@ class Promise;
 namespace future_detail {
 
 /// The state that Future and Promise share. Each of the two changes it once; the second one
-/// delivers the result. It has the size of a futex: threads that wait for smaller atomics share a
-/// futex and wake each other.
+/// delivers the result. It is also the futex of a blocked caller.
 // NOLINTNEXTLINE(performance-enum-size)
 enum class Stage : std::int32_t {
   open,      ///< no result and no caller yet
@@ -28,6 +27,11 @@ enum class Stage : std::int32_t {
   listened,  ///< `callback` and `where` are set
   complete,  ///< `result` is set
 };
+
+/// Blocks until the stage is `complete`.
+void wait_for_result(std::atomic<Stage>& stage);
+/// Changes the stage from `awaited` to `complete`, and wakes the caller.
+void wake_caller(std::atomic<Stage>& stage);
 
 /// The data that Future and Promise share. Either the callback or get takes the result, once.
 template <class T>
@@ -65,12 +69,7 @@ class [[nodiscard]] Future {
     PROA_ASSERT(shared_ != nullptr);
     PROA_ASSERT(shared_->runtime == nullptr || shared_->runtime->may_block());
     const auto shared = std::move(shared_);
-    Stage stage = Stage::open;
-    if (shared->stage.compare_exchange_strong(stage, Stage::awaited)) stage = Stage::awaited;
-    while (stage != Stage::complete) {
-      shared->stage.wait(stage);
-      stage = shared->stage.load();
-    }
+    future_detail::wait_for_result(shared->stage);
     return std::move(*shared->result);
   }
 
@@ -144,8 +143,7 @@ class Promise {
     Stage stage = Stage::open;
     if (shared->stage.compare_exchange_strong(stage, Stage::complete)) return;
     if (stage == Stage::listened) return deliver(*shared, std::move(*shared->result));
-    shared->stage.store(Stage::complete);
-    shared->stage.notify_one();
+    future_detail::wake_caller(shared->stage);
   }
 
  private:
