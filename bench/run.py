@@ -6,8 +6,8 @@
                  [--against OTHER-BIN-FOLDER]
 
 Prints tables and the project's bars, met or missed. The parts are writes, machine, peak, core, tenfold,
-loads, tail, server, commands, setups, distance, disks, batches, pipeline, etcd, pauses, bursts, start,
-restart, memory, restores, catchup, transfer and failover.
+loads, callers, tail, server, commands, setups, distance, disks, batches, pipeline, etcd, pauses, bursts,
+start, restart, memory, restores, catchup, transfer and failover.
 Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
 --docs also writes tables, bars and plots to docs/. --minutes is for memory. The second line of options is for
 writes, machine and peak; --against also measures the programs of another build, for writes, commands, setups,
@@ -24,6 +24,7 @@ import tempfile
 import batches
 import beside_etcd
 import bursts
+import callers
 import catch_up
 import core_alone
 import distance
@@ -126,6 +127,11 @@ def measure_loads(arguments):
     with folder_for(arguments, "loads") as folder:
         return loads.measure(arguments.binaries, folder, (1 if arguments.quick else 4) * arguments.seconds,
                              compact_bytes=0 if arguments.quick else COMPACT_BYTES)
+
+
+def measure_callers(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    with folder_for(arguments, "callers") as folder:
+        return [callers.measure(arguments.binaries, folder, 2 * arguments.seconds, arguments.quick)], []
 
 
 def measure_tail(arguments):
@@ -312,7 +318,8 @@ def measure_failover(arguments):
 
 
 PARTS = {"writes": measure_writes, "machine": measure_machine, "peak": measure_peak, "core": measure_core,
-         "tenfold": measure_tenfold, "loads": measure_loads, "tail": measure_tail, "server": measure_server,
+         "tenfold": measure_tenfold, "loads": measure_loads, "callers": measure_callers,
+         "tail": measure_tail, "server": measure_server,
          "commands": measure_commands, "setups": measure_setups, "distance": measure_distance,
          "disks": measure_disks, "batches": measure_batches, "pipeline": measure_pipeline,
          "etcd": measure_etcd, "pauses": measure_pauses, "bursts": measure_bursts, "start": measure_start,

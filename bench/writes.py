@@ -56,6 +56,16 @@ def proa(binaries: pathlib.Path, kind: str) -> list[str]:
     return [str(binaries / "cluster_load"), "--proposers", kind]
 
 
+def peers_of(binaries: pathlib.Path) -> dict[str, list[str]]:
+    """Empty if raft_load was not built."""
+    peers = {}
+    if (peer := binaries / "raft_load").exists():
+        for name, words in PEERS.items():
+            servers = ",".join(f"n{number}=127.0.0.1:{port}" for number, port in enumerate(free_ports(3), 1))
+            peers[name] = [str(peer), *words, "--servers", servers]
+    return peers
+
+
 def programs_of(binaries: pathlib.Path, kinds: Sequence[str],
                 against: pathlib.Path | None, compact_bytes: int) -> dict[str, list[str]]:
     """The commands to compare, by the names that the table shows."""
@@ -64,11 +74,7 @@ def programs_of(binaries: pathlib.Path, kinds: Sequence[str],
                  for name, command in programs.items()}
     if against is not None:
         programs |= {f"other build, {kind}": proa(against, kind) for kind in kinds}
-    if (peer := binaries / "raft_load").exists():
-        for name, words in PEERS.items():
-            servers = ",".join(f"n{number}=127.0.0.1:{port}" for number, port in enumerate(free_ports(3), 1))
-            programs[name] = [str(peer), *words, "--servers", servers]
-    return programs
+    return programs | peers_of(binaries)
 
 
 def bare(binaries: pathlib.Path, folder: pathlib.Path, load: Load) -> list[str]:

@@ -136,6 +136,9 @@ def main() -> None:
             "--seconds", 2, "--compact-bytes", 200_000_000, "--leader-exits")
     run(binaries / "cluster_load", "--data", data, "--clients", "16,256", "--proposers", "readers",
         "--seconds", 1, "--leader-exits")
+    for way in (("blocking",), ("blocking-readers",), ("loop", "--io-context"), ("readers", "--io-context")):
+        run(binaries / "cluster_load", "--data", data, "--clients", "16", "--proposers", *way, "--within", 60,
+            "--seconds", 0.5, "--warm-up", 0, "--leader-exits")
 
 
 if __name__ == "__main__":

@@ -10,5 +10,9 @@ add_test(NAME bench.KeepsAcknowledgedWrites
 add_test(NAME bench.KeepsAcknowledgedWritesOfAPacedLoad
          COMMAND cluster_load --data ${CMAKE_CURRENT_BINARY_DIR} --clients 1000 --seconds 2 --warm-up 0
                  --proposers paced --follower-pause 0.1)
+add_test(NAME bench.KeepsAcknowledgedWritesOfThreadsOnAnIoContext
+         COMMAND cluster_load --data ${CMAKE_CURRENT_BINARY_DIR} --clients 16 --seconds 2 --warm-up 0
+                 --proposers blocking --within 60 --io-context)
 set_tests_properties(bench.KeepsAcknowledgedWrites bench.KeepsAcknowledgedWritesOfAPacedLoad
+                     bench.KeepsAcknowledgedWritesOfThreadsOnAnIoContext
                      PROPERTIES TIMEOUT 120)

@@ -25,11 +25,10 @@ using namespace std::chrono_literals;
 
 constexpr const char* kAcknowledged = "/acknowledged";  ///< file with the last such index
 
-const std::map<std::string, Proposers> kProposers = {{"loop", Proposers::loop},
-                                                     {"thread", Proposers::thread},
-                                                     {"blocking", Proposers::blocking},
-                                                     {"paced", Proposers::paced},
-                                                     {"readers", Proposers::readers}};
+const std::map<std::string, Proposers> kProposers = {
+    {"loop", Proposers::loop},         {"thread", Proposers::thread},
+    {"blocking", Proposers::blocking}, {"paced", Proposers::paced},
+    {"readers", Proposers::readers},   {"blocking-readers", Proposers::blocking_readers}};
 
 struct Arguments {
   std::string follower = {};  ///< set: only run this follower
@@ -41,10 +40,12 @@ struct Arguments {
   std::size_t command_bytes = 256;
   double seconds = 2;
   double warm_up = 0.5;
+  double within = 0;
   std::uint64_t compact_bytes = 0;
   std::size_t state_bytes = 0;
   double follower_pause = 0;
   std::uint64_t entries = 0;
+  bool on_io_context = false;
   bool without_metrics = false;
   bool takes_turns = false;
   bool leader_exits = false;
@@ -60,7 +61,8 @@ int run_follower(const Arguments& arguments) {
                                     .servers = arguments.servers,
                                     .data = arguments.data,
                                     .compact_bytes = arguments.compact_bytes,
-                                    .state_bytes = arguments.state_bytes});
+                                    .state_bytes = arguments.state_bytes,
+                                    .on_io_context = arguments.on_io_context});
   if (!server) return fail_with(server.error());
   const auto why = server->raft->stopped().get();
   return why ? fail_with(*why) : 0;
@@ -77,7 +79,9 @@ struct Meter {
     for (const pid_t process : processes)
       at.push_back(usage_of(process));
   }
-  double cpu_seconds(std::size_t i) const { return after[i].cpu_seconds - before[i].cpu_seconds; }
+  double cpu_seconds(std::size_t i) const {
+    return after[i].cpu_seconds - before[i].cpu_seconds_with_look;
+  }
   double switches(std::size_t i) const {
     return static_cast<double>(after[i].voluntary_switches - before[i].voluntary_switches);
   }
@@ -93,7 +97,8 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
                             .clients = clients,
                             .command_bytes = arguments.command_bytes,
                             .warm_up = duration_of(arguments.warm_up),
-                            .measured = duration_of(arguments.seconds)};
+                            .measured = duration_of(arguments.seconds),
+                            .within = duration_of(arguments.within)};
   std::future<void> suspended;
   std::uint64_t batches_before = 0;
   std::uint64_t batches_after = 0;
@@ -173,7 +178,8 @@ Result<void> run_leader(const Arguments& arguments) {
     meter.processes.push_back(
         start_self({"--follower", id, "--servers", servers, "--data", arguments.data + "/" + id,
                     "--compact-bytes", std::to_string(arguments.compact_bytes), "--state-bytes",
-                    std::to_string(arguments.state_bytes)}));
+                    std::to_string(arguments.state_bytes),
+                    arguments.on_io_context ? "--io-context" : "--io-context=false"}));
   }
   const auto stages = std::make_shared<StageTimes>();
   PROA_TRY(RunningServer leader,
@@ -183,7 +189,8 @@ Result<void> run_leader(const Arguments& arguments) {
                          .leads = true,
                          .metrics = arguments.without_metrics ? nullptr : stages,
                          .compact_bytes = arguments.compact_bytes,
-                         .state_bytes = arguments.state_bytes}));
+                         .state_bytes = arguments.state_bytes,
+                         .on_io_context = arguments.on_io_context}));
   PROA_TRY(wait_until_leading(*leader.raft));
   PROA_TRY(fill_log(leader, arguments));
   // Each acknowledged command needs an entry of its own after those that fill the log.
@@ -280,6 +287,8 @@ int main(int argc, char** argv) {
   app.add_option("--proposers", arguments.proposers,
                  "who sends; paced: --clients are commands a second; readers: linearizable reads")
       ->check(CLI::IsMember(proa::bench::kProposers));
+  app.add_option("--within", arguments.within,
+                 "seconds that Future::within gives each call; 0: no limit");
   app.add_option("--bytes", arguments.command_bytes, "bytes of a command");
   app.add_option("--seconds", arguments.seconds, "measured time of a run");
   app.add_option("--warm-up", arguments.warm_up, "seconds before it");
@@ -291,6 +300,8 @@ int main(int argc, char** argv) {
   app.add_option("--follower-pause", arguments.follower_pause,
                  "seconds for which one follower is stopped at the start of each run");
   app.add_option("--entries", arguments.entries, "entries in the log before the first run");
+  app.add_flag("--io-context", arguments.on_io_context,
+               "each server runs on an io_context of the program");
   app.add_flag("--without-metrics", arguments.without_metrics,
                "the leader has no metrics sink, so there are no stages_us");
   app.add_flag("--turns", arguments.takes_turns, "after each run, wait for a byte of input");

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <latch>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -20,11 +21,26 @@ struct Run {
         options(options_in),
         command(bytes_of(std::string(options_in.command_bytes, 'x'))) {}
 
+  Future<Applied> apply() { return limited(raft.apply(command)); }
+  Future<void> read() {
+    return limited(raft.read(ReadLevel::linearizable, [] {}));
+  }
+  bool reads() const {
+    return options.proposers == Proposers::readers ||
+           options.proposers == Proposers::blocking_readers;
+  }
+  template <class T>
+  Future<T> limited(Future<T> call) const {
+    return options.within == Duration{} ? std::move(call) : call.within(options.within);
+  }
+
   Raft& raft;
   Runtime& runtime;
   const LoadOptions options;
   const SharedBytes command;
   std::atomic<Phase> phase = Phase::warm_up;
+  /// Clients stay until the end is measured: /proc has the context switches only of living threads.
+  std::latch may_end{1};
   std::mutex mutex;  ///< guards all below
   std::condition_variable changed;
   std::size_t active = 0;
@@ -66,7 +82,7 @@ void leave(Run& run, std::size_t clients) {
 
 /// Proposers::loop: the callback of one command proposes the next.
 void propose_on_loop(Run& run, Local& local, Instant began) {
-  run.raft.apply(run.command).then([&run, &local, began](const Result<Applied>& applied) {
+  run.apply().then([&run, &local, began](const Result<Applied>& applied) {
     const Instant now = run.runtime.now();
     local.count(run, now - began, applied.has_value());
     if (run.phase.load(std::memory_order_relaxed) == Phase::over) return leave(run, 1);
@@ -76,13 +92,12 @@ void propose_on_loop(Run& run, Local& local, Instant began) {
 
 /// Proposers::readers.
 void read_on_loop(Run& run, Local& local, Instant began) {
-  run.raft.read(ReadLevel::linearizable, [] {})
-      .then([&run, &local, began](const Result<void>& read) {
-        const Instant now = run.runtime.now();
-        local.count(run, now - began, read.has_value());
-        if (run.phase.load(std::memory_order_relaxed) == Phase::over) return leave(run, 1);
-        read_on_loop(run, local, now);
-      });
+  run.read().then([&run, &local, began](const Result<void>& read) {
+    const Instant now = run.runtime.now();
+    local.count(run, now - began, read.has_value());
+    if (run.phase.load(std::memory_order_relaxed) == Phase::over) return leave(run, 1);
+    read_on_loop(run, local, now);
+  });
 }
 
 /// Returns clients to the proposing thread when their commands have completed, all of a turn
@@ -118,7 +133,7 @@ void propose_from_thread(Run& run, Local& local) {
   while (true) {
     for (const std::size_t client : ready) {
       began[client] = run.runtime.now();
-      run.raft.apply(run.command).then([&, client](const Result<Applied>& applied) {
+      run.apply().then([&, client](const Result<Applied>& applied) {
         local.count(run, run.runtime.now() - began[client], applied.has_value());
         hand_back.add(client);
       });
@@ -135,14 +150,15 @@ void propose_from_thread(Run& run, Local& local) {
   leave(run, run.options.clients);
 }
 
-/// Proposers::blocking.
+/// Proposers::blocking and blocking_readers.
 void propose_and_wait(Run& run) {
   Local local;
   while (run.phase != Phase::over) {
     const Instant began = run.runtime.now();
-    const bool done = run.raft.apply(run.command).get().has_value();
+    const bool done = run.reads() ? run.read().get().has_value() : run.apply().get().has_value();
     local.count(run, run.runtime.now() - began, done);
   }
+  run.may_end.wait();
   const std::lock_guard lock(run.mutex);
   local.add_to(run.result);
   --run.active;
@@ -164,7 +180,7 @@ void propose_at_pace(Run& run, Local& local) {
     const Instant now = run.runtime.now();
     while (due <= now && open < kOpenMax && run.phase != Phase::over) {
       ++open;
-      run.raft.apply(run.command).then([&, due](const Result<Applied>& applied) {
+      run.apply().then([&, due](const Result<Applied>& applied) {
         local.count(run, run.runtime.now() - due, applied.has_value());
         --open;
       });
@@ -181,9 +197,8 @@ std::vector<std::thread> start_clients(Run& run, Local& local) {
     case Proposers::loop:
     case Proposers::readers:
       run.runtime.loop().post([&run, &local] {
-        const bool reads = run.options.proposers == Proposers::readers;
         for (std::size_t i = 0; i < run.options.clients; ++i)
-          (reads ? read_on_loop : propose_on_loop)(run, local, run.runtime.now());
+          (run.reads() ? read_on_loop : propose_on_loop)(run, local, run.runtime.now());
       });
       break;
     case Proposers::paced:
@@ -193,6 +208,7 @@ std::vector<std::thread> start_clients(Run& run, Local& local) {
       threads.emplace_back([&run, &local] { propose_from_thread(run, local); });
       break;
     case Proposers::blocking:
+    case Proposers::blocking_readers:
       for (std::size_t i = 0; i < run.options.clients; ++i)
         threads.emplace_back([&run] { propose_and_wait(run); });
       break;
@@ -216,13 +232,14 @@ LoadResult run_load(Raft& raft, Runtime& runtime, const LoadOptions& options, Fn
   run.phase = Phase::over;
   run.result.took = runtime.now() - began;
   end();
+  run.may_end.count_down();
   std::unique_lock lock(run.mutex);
   run.changed.wait(lock, [&] { return run.active == 0; });
   lock.unlock();
   for (std::thread& thread : threads)
     thread.join();
-  if (options.proposers != Proposers::blocking) local.add_to(run.result);
-  if (options.proposers == Proposers::readers) run.result.acknowledged = 0;
+  local.add_to(run.result);
+  if (run.reads()) run.result.acknowledged = 0;
   if (!passed) ++run.result.errors;
   return std::move(run.result);
 }

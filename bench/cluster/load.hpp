@@ -9,11 +9,12 @@ namespace proa::bench {
 
 /// The threads that propose commands. Each client has one command open at a time, unless `paced`.
 enum class Proposers {
-  loop,      ///< the loop, in the callback of the previous command
-  thread,    ///< one other thread for all clients, one apply() per command
-  blocking,  ///< one thread per client, which waits in get()
-  paced,     ///< one other thread; `clients` is the number of commands in each second
-  readers,   ///< as `loop`, with a linearizable read in place of each command
+  loop,              ///< the loop, in the callback of the previous command
+  thread,            ///< one other thread for all clients, one apply() per command
+  blocking,          ///< one thread per client, which waits in get()
+  paced,             ///< one other thread; `clients` is the number of commands in each second
+  readers,           ///< as `loop`, with a linearizable read in place of each command
+  blocking_readers,  ///< as `blocking`, with such a read
 };
 
 struct LoadOptions {
@@ -22,6 +23,7 @@ struct LoadOptions {
   std::size_t command_bytes = 256;
   Duration warm_up = {};
   Duration measured = {};
+  Duration within = {};  ///< Future::within for each call; 0: without it
 };
 
 struct LoadResult {

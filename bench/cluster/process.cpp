@@ -31,14 +31,7 @@ std::uint64_t status_field(const std::filesystem::path& task, std::string_view n
   return 0;
 }
 
-}  // namespace
-
-ProcessUsage usage_of(pid_t process) {
-  const std::filesystem::path folder = "/proc/" + std::to_string(process);
-  ProcessUsage usage{.peak_kib = status_field(folder, "VmHWM:"),
-                     .code_kib = status_field(folder, "RssFile:")};
-  for (const auto& task : std::filesystem::directory_iterator{folder / "task"})
-    usage.voluntary_switches += status_field(task.path(), "voluntary_ctxt_switches:");
+double cpu_seconds_of(const std::filesystem::path& folder) {
   std::ifstream stat{folder / "stat"};
   std::string text;
   std::getline(stat, text);
@@ -49,7 +42,19 @@ ProcessUsage usage_of(pid_t process) {
   double user = 0;
   double system = 0;
   fields >> user >> system;
-  usage.cpu_seconds = (user + system) / static_cast<double>(sysconf(_SC_CLK_TCK));
+  return (user + system) / static_cast<double>(sysconf(_SC_CLK_TCK));
+}
+
+}  // namespace
+
+ProcessUsage usage_of(pid_t process) {
+  const std::filesystem::path folder = "/proc/" + std::to_string(process);
+  ProcessUsage usage{.cpu_seconds = cpu_seconds_of(folder),
+                     .peak_kib = status_field(folder, "VmHWM:"),
+                     .code_kib = status_field(folder, "RssFile:")};
+  for (const auto& task : std::filesystem::directory_iterator{folder / "task"})
+    usage.voluntary_switches += status_field(task.path(), "voluntary_ctxt_switches:");
+  usage.cpu_seconds_with_look = cpu_seconds_of(folder);
   return usage;
 }
 

@@ -12,6 +12,7 @@ namespace proa::bench {
 /// The resources that a process has used so far.
 struct ProcessUsage {
   double cpu_seconds = 0;
+  double cpu_seconds_with_look = 0;  ///< a process that looks at its many threads needs time for it
   std::uint64_t voluntary_switches = 0;
   std::uint64_t peak_kib = 0;  ///< of its resident memory
   std::uint64_t code_kib = 0;  ///< resident pages of the program and its libraries

@@ -1,8 +1,10 @@
 #include "bench/cluster/server.hpp"
 
+#include <thread>
+
 #include "bench/cluster/counting_fsm.hpp"
 #include "proa/node/bootstrap.hpp"
-#include "proa/runtime/asio_runtime.hpp"
+#include "proa/runtime/asio.hpp"
 #include "proa/runtime/open.hpp"
 #include "proa/runtime/posix_file_system.hpp"
 #include "proa/runtime/tcp_transport.hpp"
@@ -17,6 +19,20 @@ using namespace std::chrono_literals;
 namespace {
 constexpr std::uint64_t kTrailingLogs = 10'000;
 }
+
+/// Runs an io_context, as a program does that uses Asio itself.
+class IoThread {
+ public:
+  ~IoThread() { context_.stop(); }
+  boost::asio::io_context& context() { return context_; }
+
+ private:
+  boost::asio::io_context context_;
+  std::jthread thread_{[this] {
+    const auto work = boost::asio::make_work_guard(context_);
+    context_.run();
+  }};
+};
 
 Result<RunningServer> start_server(const ServerOptions& options) {
   PROA_TRY(const Configuration configuration, parse_configuration(options.servers));
@@ -35,7 +51,8 @@ Result<RunningServer> start_server(const ServerOptions& options) {
   config.forward_to_leader = options.forwards;
   if (options.metrics) config.metrics = options.metrics;
 
-  PROA_TRY(auto runtime, make_runtime());
+  const auto io = options.on_io_context ? std::make_shared<IoThread>() : nullptr;
+  PROA_TRY(auto runtime, io ? make_runtime(io->context()) : make_runtime());
   const auto files = std::make_shared<PosixFileSystem>();
   auto log =
       std::make_shared<Wal>(files, options.data + "/wal", WalOptions{.seed = runtime->seed()});
@@ -49,7 +66,8 @@ Result<RunningServer> start_server(const ServerOptions& options) {
                                                    .net = {.local_id = config.local_id}}));
   PROA_TRY(auto raft, Raft::create(config, std::make_shared<CountingFsm>(options.state_bytes), log,
                                    stable, snapshots, transport));
-  return RunningServer{.runtime = runtime, .log = std::move(log), .raft = std::move(raft)};
+  return RunningServer{
+      .io = io, .runtime = runtime, .log = std::move(log), .raft = std::move(raft)};
 }
 
 Result<void> wait_until_leading(Raft& raft) {

@@ -17,9 +17,13 @@ struct ServerOptions {
   std::uint64_t compact_bytes = 0;            ///< of log between two snapshots; 0: no snapshots
   std::size_t state_bytes = 0;                ///< of a snapshot; 0: snapshots stay in memory
   bool forwards = false;                      ///< Config::forward_to_leader
+  bool on_io_context = false;                 ///< the loop is an io_context of this program
 };
 
+class IoThread;
+
 struct RunningServer {
+  std::shared_ptr<IoThread> io = {};  ///< with ServerOptions::on_io_context; it must end last
   std::shared_ptr<Runtime> runtime = {};
   std::shared_ptr<Wal> log = {};
   std::unique_ptr<Raft> raft = {};
