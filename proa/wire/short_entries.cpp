@@ -100,6 +100,28 @@ bool are_alike(const EntryParts& a, const EntryParts& b) {
          same(a.after_index, b.after_index);
 }
 
+/// An entry that differs from its pattern only in Index and Data.
+struct Alike {
+  ByteView data = {};    ///< with its msgpack head
+  ByteView stored = {};  ///< `data`, or the whole entry. Empty: there is no such entry
+};
+
+/// The writer leaves such entries whole where that takes no further block. Comparing them with the
+/// pattern is quicker than decoding them, and equal to it if the pattern has the usual keys.
+Alike alike_at(ByteView bytes, const EntryParts& pattern, LogIndex index) {
+  if (const ByteView string = string_at(bytes); !string.empty()) return {string, string};
+  ByteView rest = bytes;
+  const auto before_data = pattern.before_data.first<kBeforeData>();
+  const bool has_usual_keys = same(before_data.first<kEntryStart.size()>(), view_of(kEntryStart)) &&
+                              same(before_data.last<kDataKey.size()>(), view_of(kDataKey));
+  if (!has_usual_keys || !skip(rest, before_data)) return {};
+  const ByteView data = string_at(rest);
+  rest = rest.subspan(data.size());
+  const bool is_alike = !data.empty() && skip(rest, view_of(kBetweenDataAndIndex)) &&
+                        skip_number(rest, index.value) && skip(rest, pattern.after_index);
+  return is_alike ? Alike{data, bytes.first(bytes.size() - rest.size())} : Alike{};
+}
+
 bool is_worth_shortening(const EntryView& entries, std::size_t saving_min) {
   if (entries.empty() || entries.encoded_bytes() >= entries.size() * kDataApartMin) return false;
   const std::size_t beside_data = entries.back().encoded_size() - entries.back().data.size();
@@ -132,8 +154,8 @@ void prefetch_ahead(ByteView rest, std::size_t passed) {
 /// Counts the encoded bytes of as many entries as fit.
 struct ByteCounter {
   bool on_whole(ByteView entry) { return add(entry.size()); }
-  bool on_short(const EntryParts& pattern, ByteView string, LogIndex index) {
-    return add(kBeforeData + string.size() + kBetweenDataAndIndex.size() +
+  bool on_alike(const EntryParts& pattern, Alike alike, LogIndex index) {
+    return add(kBeforeData + alike.data.size() + kBetweenDataAndIndex.size() +
                number_size(index.value) + pattern.after_index.size());
   }
   bool add(std::size_t entry_bytes) {
@@ -164,14 +186,9 @@ class BlockFiller {
     return decode({begin, out_.at()});
   }
 
-  bool on_short(const EntryParts& pattern, ByteView string, LogIndex index) {
-    const std::byte* const begin = out_.at();
-    out_.put(pattern.before_data.first<kBeforeData>());
-    out_.put(string);
-    out_.put(view_of(kBetweenDataAndIndex));
-    out_.number(index.value);
-    out_.put(pattern.after_index);
-    const ByteView head{begin, out_.at()};
+  bool on_alike(const EntryParts& pattern, Alike alike, LogIndex index) {
+    const ByteView string = alike.data;
+    const ByteView head = out_.at() == nullptr ? alike.stored : put(pattern, string, index);
     if (like_ == nullptr) return decode(head) && block_.entries.back().index == index;
     const std::size_t data_bytes = without_head(string).size();
     Entry& entry = block_.entries.emplace_back(*like_);
@@ -182,6 +199,16 @@ class BlockFiller {
   }
 
  private:
+  ByteView put(const EntryParts& pattern, ByteView string, LogIndex index) {
+    const std::byte* const begin = out_.at();
+    out_.put(pattern.before_data.first<kBeforeData>());
+    out_.put(string);
+    out_.put(view_of(kBetweenDataAndIndex));
+    out_.number(index.value);
+    out_.put(pattern.after_index);
+    return {begin, out_.at()};
+  }
+
   bool decode(ByteView head) {
     MsgpackReader in{head};
     if (!read_entry(in, block_.entries)) return false;
@@ -198,7 +225,7 @@ class BlockFiller {
 
   EntryBlock& block_;
   BufferWriter out_;
-  const Entry* like_ = nullptr;  ///< differs from the next short entry only in index and data
+  const Entry* like_ = nullptr;  ///< differs from the next Alike only in index and data
 };
 
 }  // namespace
@@ -244,10 +271,11 @@ template <class Visitor>
   std::vector<Entry> whole;
   for (; from.offset < all.size() && from.index != end; from.index = next(from.index)) {
     const ByteView rest = all.subspan(from.offset);
-    if (const ByteView string = from.pattern ? string_at(rest) : ByteView{}; !string.empty()) {
-      if constexpr (std::is_same_v<Visitor, ByteCounter>) prefetch_ahead(rest, string.size());
-      if (!visitor.on_short(*from.pattern, string, from.index)) break;
-      from.offset += string.size();
+    const Alike alike = from.pattern ? alike_at(rest, *from.pattern, from.index) : Alike{};
+    if (!alike.stored.empty()) {
+      if constexpr (std::is_same_v<Visitor, ByteCounter>) prefetch_ahead(rest, alike.stored.size());
+      if (!visitor.on_alike(*from.pattern, alike, from.index)) break;
+      from.offset += alike.stored.size();
       continue;
     }
     MsgpackReader in{all};

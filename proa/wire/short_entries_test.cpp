@@ -208,6 +208,48 @@ TEST(ShortenedReader, ReturnsNothingBeyondTheLastEntry) {
   EXPECT_TRUE(reader.read({{4}, {9}}, SIZE_MAX).value().empty());
 }
 
+// The log joins batches, and leaves entries whole where that takes no further block.
+TEST(ShortenedReader, ReadsAnyMixOfShortenedAndWholeBatches) {
+  Random random{3};
+  for (int round = 0; round < 300; ++round) {
+    const EntryView entries = random_entries(random);
+    const IndexRange all{entries.first_index(), entries.last_index()};
+    std::string stored;
+    for (LogIndex first = all.first; first <= all.last;) {
+      const EntryView batch = entries.sub({first, std::min(all.last, first + random.below(8))});
+      stored += random.percent(50) ? in_log(batch) : on_wire(batch);
+      first = next(batch.last_index());
+    }
+    ShortenedReader reader{SharedBytes::take(std::move(stored)), all.first};
+    const IndexRange range{all.first + random.below(entries.size()), all.last};
+    const EntryView part = reader.read(range, SIZE_MAX).value();
+    ASSERT_TRUE(part == entries.sub(range)) << round;
+    ASSERT_EQ(on_wire(part), on_wire(entries.sub(range))) << round;
+  }
+}
+
+TEST(ShortenedReader, DoesNotCopyWholeEntriesThatAreAlike) {
+  const SharedBytes stored = SharedBytes::take(on_wire(encode(commands({1}, {"a", "b", "c"}))));
+  const EntryView part = ShortenedReader{stored, {1}}.read({{1}, {3}}, SIZE_MAX).value();
+  EXPECT_EQ(part.back().head.data() + part.back().head.size(), stored.data() + stored.size());
+  EXPECT_EQ(text_of(part.back().data), "c");
+}
+
+TEST(ShortenedReader, RefusesAnIncompleteWholeEntryThatIsLikeTheOneBefore) {
+  const EntryView entries = encode(commands({1}, {"a", "b"}));
+  const std::string stored = on_wire(entries);
+  for (std::size_t size = entries.front().encoded_size() + 1; size < stored.size(); ++size)
+    EXPECT_THAT(expanded(stored.substr(0, size), {1}), HasSubstr("an entry cannot be decoded"));
+}
+
+// The second entry is like the first, but a later field overrides its index.
+TEST(ShortenedReader, DecodesEachWholeEntryWithOtherKeys) {
+  std::string stored;
+  for (const NewEntry& entry : commands({1}, {"a", "b"}))
+    stored += "\x87" + on_wire(encode({&entry, 1})).substr(1) + "\xa5Index\x01";
+  EXPECT_THAT(expanded(stored, {1}), HasSubstr("it has index 1 instead of 2"));
+}
+
 // Another encoder has put a field that Proa does not know where Data usually is.
 TEST(ShortenedReader, DoesNotTakeAnotherStringForTheData) {
   std::string bytes;
