@@ -5,33 +5,46 @@
 
 #include "proa/store/detail/directory.hpp"
 #include "proa/store/detail/wal_partly_read.hpp"
+#include "proa/store/detail/wal_read.hpp"
 #include "proa/store/detail/wal_writer.hpp"
 
 namespace proa {
 namespace {
 
-constexpr std::size_t kPlacesMax = 64;  // batches looked up at once
+/// Batches looked up at once: as many as can be joined, and the one after them.
+constexpr std::size_t kPlacesMax = store::kJoinedBytesMax / store::kBlockBytesMin + 1;
 /// The next segment gets its space once one of so many parts of the newest one is used.
 constexpr std::uint64_t kNextSegmentAfter = 16;
 constexpr int kReadsMax = 8;  // tries of a read whose segments are recycled meanwhile
 
-/// A start reads the stored entries once. A peer that needs them too costs another read of the
-/// disk.
-void drop_read_pages(const store::BatchPlace& place, std::uint64_t body_bytes) {
-  const std::uint64_t next_batch =
-      place.segment->next_batch_offset(place.offset + store::kBatchHeaderBytes + body_bytes);
-  store::drop_read_pages(*place.segment->file, place.offset, next_batch);
+/// Batches that were kept from an earlier read may have entries that a truncation has removed.
+LogIndex last_live_entry(const store::StoredEntries& stored,
+                         std::span<const store::BatchPlace> places) {
+  LogIndex last = {};
+  for (const store::BatchPlace& place : places) {
+    if (!stored.has_batch(place.batch)) break;
+    last = place.live.last;
+  }
+  return last;
 }
 
 }  // namespace
 
 struct Wal::Shared : store::WalShared {
-  void keep(store::StoredEntries batch) {
-    partly_read.with([&](auto& batches) { batches.keep(std::move(batch)); });
+  /// The result has the first of `places`, and may have more.
+  Result<store::StoredEntries> read(std::span<const store::BatchPlace> places) {
+    auto kept = partly_read.with([&](auto& batches) { return batches.take(places.front().batch); });
+    if (kept) return *std::move(kept);
+    return store::read_batches(places, last_at_open);
+  }
+  void keep(store::StoredEntries stored) {
+    partly_read.with([&](auto& batches) { batches.keep(std::move(stored)); });
   }
 
   Guarded<store::PartlyReadBatches> partly_read;
-  LogIndex last_at_open = {};  ///< later entries stay cached: several peers may need them
+  /// A start reads the stored entries once, so they leave the page cache. Later entries stay there:
+  /// several peers may need them.
+  LogIndex last_at_open = {};
 };
 class Wal::Writer : public store::WalWriter {
   using store::WalWriter::WalWriter;
@@ -208,7 +221,8 @@ Result<EntryView> Wal::read(IndexRange range, std::size_t bytes_max) const {
   PROA_ASSERT(writer_ != nullptr);
   std::optional<Error> damage;
   for (int attempt = 0; attempt < kReadsMax; ++attempt) {
-    auto read = read_once(range, bytes_max);
+    // An error in joined batches names the first of them, so a later attempt joins none.
+    auto read = read_once(range, bytes_max, damage ? Joining::none : Joining::small_batches);
     if (read || read.error().code != Errc::corrupt) return read;
     // The segment may have been recycled during the read. The same error twice is corruption.
     if (damage && *damage == read.error()) return read;
@@ -217,52 +231,31 @@ Result<EntryView> Wal::read(IndexRange range, std::size_t bytes_max) const {
   return fail(*std::move(damage));
 }
 
-Result<EntryView> Wal::read_once(IndexRange range, std::size_t bytes_max) const {
+Result<EntryView> Wal::read_once(IndexRange range, std::size_t bytes_max, Joining joining) const {
+  const std::size_t places_max = joining == Joining::none ? 1 : kPlacesMax;
   EntryView entries;
   std::optional<std::uint64_t> cuts;
   while (!range.empty()) {
-    auto [places, cuts_now] = shared_->index.with([&](const store::WalIndex& index) {
-      return std::pair{index.find(range, kPlacesMax), index.cuts()};
+    const auto [places, cuts_now] = shared_->index.with([&](const store::WalIndex& index) {
+      return std::pair{index.find(range, places_max), index.cuts()};
     });
     if (places.empty() || cuts.value_or(cuts_now) != cuts_now) break;
     cuts = cuts_now;
-    for (const store::BatchPlace& place : places) {
-      PROA_TRY(store::StoredEntries batch, read_place(place));
-      const IndexRange wanted{std::max(range.first, place.live.first),
-                              std::min(range.last, place.live.last)};
-      const std::size_t room = bytes_max - std::min(bytes_max, entries.encoded_bytes());
-      PROA_TRY(const EntryView fitting, batch.decode(*place.segment, wanted, room));
-      if (entries.empty() || fitting.encoded_bytes() <= room) entries.append(fitting);
-      if (entries.last_index() < place.live.last) {
-        shared_->keep(std::move(batch));
-        return entries;
-      }
-      range.first = next(entries.last_index());
-      if (range.empty()) return entries;
+    PROA_TRY(store::StoredEntries stored, shared_->read(places));
+    const LogIndex last = last_live_entry(stored, places);
+    const std::size_t room = bytes_max - std::min(bytes_max, entries.encoded_bytes());
+    PROA_TRY(
+        const EntryView fitting,
+        stored.decode(*places.front().segment, {range.first, std::min(range.last, last)}, room));
+    if (entries.empty() || fitting.encoded_bytes() <= room) entries.append(fitting);
+    if (entries.last_index() < last) {
+      shared_->keep(std::move(stored));
+      break;
     }
+    range.first = next(last);
   }
   if (!entries.empty()) return entries;
   return fail(Errc::log_not_found, "entry " + to_string(range.first) + " is not in the log");
-}
-
-Result<store::StoredEntries> Wal::read_place(const store::BatchPlace& place) const {
-  auto kept = shared_->partly_read.with([&](auto& batches) { return batches.take(place.batch); });
-  if (kept) return *std::move(kept);
-  const store::Segment& segment = *place.segment;
-  PROA_TRY(store::FoundBatch batch, store::read_batch(segment, place.offset));
-  const bool is_expected_batch =
-      batch.header.segment == segment.header.sequence && batch.header.batch == place.batch;
-  if (batch.whole && !is_expected_batch) {
-    return fail(Errc::corrupt, segment.place(place.offset) + ", entry " +
-                                   to_string(place.live.first) + ": found another batch there");
-  }
-  if (!batch.whole) {
-    return fail(Errc::corrupt, segment.place(place.offset) + ", entry " +
-                                   to_string(place.live.first) +
-                                   ": the batch does not match its checksum");
-  }
-  if (place.live.last <= shared_->last_at_open) drop_read_pages(place, batch.header.bytes);
-  return store::StoredEntries{place.offset, std::move(batch)};
 }
 
 WalCounters Wal::counters() const {

@@ -8,11 +8,6 @@
 
 namespace proa {
 
-namespace store {
-struct BatchPlace;
-class StoredEntries;
-}  // namespace store
-
 struct WalOptions {
   static constexpr std::uint64_t kSegmentBytesMin = std::uint64_t{64} << 10;
   static constexpr std::uint64_t kSegmentBytesMax = std::uint64_t{1} << 30;
@@ -66,6 +61,7 @@ class Wal final : public LogStore {
  private:
   class Writer;
   struct Shared;
+  enum class Joining : std::uint8_t { none, small_batches };
   template <class F>
   auto unless_failed(F&& change) -> decltype(change());
   Result<bool> prepare_step();
@@ -75,8 +71,7 @@ class Wal final : public LogStore {
   Result<bool> recycle_one();
   Result<void> recycle_all();
   Result<bool> write_one_footer();
-  Result<EntryView> read_once(IndexRange range, std::size_t bytes_max) const;
-  Result<store::StoredEntries> read_place(const store::BatchPlace& place) const;
+  Result<EntryView> read_once(IndexRange range, std::size_t bytes_max, Joining joining) const;
 
   std::shared_ptr<FileSystem> files_;
   std::string directory_;

@@ -57,6 +57,20 @@ TEST_F(WalInterrupted, TriesAgainIfTheSegmentIsRecycled) {
   EXPECT_EQ(read.error().code, Errc::log_not_found);
 }
 
+TEST_F(WalInterrupted, JoinsNoBatchesOfASegmentThatIsRecycled) {
+  write(1, 40, Term{1});
+  watch_.before_read = [this] {
+    EXPECT_TRUE(log_.write({.restart_after = LogPosition{}, .entries = command(1, Term{2})}));
+    prepare_all();
+    write(2, 80, Term{2});
+    EXPECT_LT(0U, log_.counters().rolls_into_recycled);
+  };
+  const auto read = log_.read({.first = LogIndex{1}, .last = LogIndex{10}}, SIZE_MAX);
+  ASSERT_TRUE(read) << to_string(read.error());
+  EXPECT_EQ(read->size(), 10U);
+  read->for_each([](const Entry& entry) { EXPECT_EQ(entry.term, Term{2}); });
+}
+
 // Only the same error twice is corruption.
 TEST_F(WalInterrupted, TriesAgainAfterSeveralRecycledSegments) {
   write(1, 40, Term{1});
@@ -88,6 +102,21 @@ TEST(WalRead, DropsOnlyEntriesFromBeforeTheStartFromThePageCache) {
     ASSERT_TRUE(log.write({.entries = EntryView{wire::encode_block(std::span{&entry, 1})}}));
   }
   EXPECT_EQ(log.read({.first = {1}, .last = {10}}, SIZE_MAX).value().size(), 10U);
+  EXPECT_EQ(watch.dropped, "0-2 2-4 ");
+}
+
+TEST(WalRead, DropsJoinedBatchesFromThePageCacheInTheSameWay) {
+  Watch watch;
+  Wal log{std::make_shared<WatchedFiles>(watch), "/log", {.segment_bytes = 16U << 20, .seed = 1}};
+  const SharedBytes data = bytes_of(std::string(30'000, 'x'));  // 32 batches in a MiB
+  for (std::uint64_t index = 1; index <= 320; ++index) {
+    if (index == 1 || index == 161) {
+      ASSERT_TRUE(log.open());
+    }
+    const NewEntry entry{.index = {index}, .term = {1}, .data = data};
+    ASSERT_TRUE(log.write({.entries = EntryView{wire::encode_block(std::span{&entry, 1})}}));
+  }
+  EXPECT_EQ(log.read({.first = {1}, .last = {320}}, SIZE_MAX).value().size(), 320U);
   EXPECT_EQ(watch.dropped, "0-2 2-4 ");
 }
 

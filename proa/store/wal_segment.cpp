@@ -119,30 +119,35 @@ Result<FoundBatch> read_batch(const Segment& segment, std::uint64_t offset) {
   return found;
 }
 
+StoredEntries::StoredEntries(Origin origin, SharedBytes bodies)
+    : origin_(origin), reader_(std::move(bodies), origin.range.first) {}
+
 StoredEntries::StoredEntries(std::uint64_t offset, FoundBatch batch)
-    : offset_(offset),
-      batch_(batch.header.batch),
-      range_{.first = batch.header.first_index,
-             .last = previous(batch.header.first_index + batch.header.count)},
-      reader_(std::move(batch.body), range_.first) {
+    : StoredEntries({.offset = offset,
+                     .first_batch = batch.header.batch,
+                     .last_batch = batch.header.batch,
+                     .range = {.first = batch.header.first_index,
+                               .last = previous(batch.header.first_index + batch.header.count)}},
+                    std::move(batch.body)) {
   PROA_ASSERT(batch.whole);
 }
 
 Result<EntryView> StoredEntries::decode(const Segment& segment, IndexRange wanted,
                                         std::size_t bytes_max) {
-  const bool has_no_entries = range_.first == next(range_.last);
+  const IndexRange all = origin_.range;
+  const bool has_no_entries = all.first == next(all.last);
   if (has_no_entries && wanted.empty()) return EntryView{};
   const auto refuse = [&](const std::string& why) {
-    return corrupt(segment, offset_, "entry " + to_string(wanted.first) + ": " + why);
+    return corrupt(segment, origin_.offset, "entry " + to_string(wanted.first) + ": " + why);
   };
-  if (wanted.empty() || wanted.first < range_.first || range_.last < wanted.last)
+  if (wanted.empty() || wanted.first < all.first || all.last < wanted.last)
     return refuse("the header of the batch names other entries");
   // One more entry than the batch has, so that the reader reports what follows the last one.
-  if (wanted.last == range_.last) wanted.last = next(wanted.last);
+  if (wanted.last == all.last) wanted.last = next(wanted.last);
   Result<EntryView> entries = reader_.read(wanted, bytes_max);
   if (!entries) return refuse(entries.error().detail);
   const LogIndex last = entries->last_index();
-  if (entries->empty() || (reader_.at_end() ? last != range_.last : range_.last <= last))
+  if (entries->empty() || (reader_.at_end() ? last != all.last : all.last <= last))
     return refuse("the entries do not fill the batch");
   return entries;
 }

@@ -107,7 +107,8 @@ struct Alike {
 };
 
 /// The writer leaves such entries whole where that takes no further block. Comparing them with the
-/// pattern is quicker than decoding them, and equal to it if the pattern has the usual keys.
+/// pattern is quicker than decoding them. That needs the usual keys before Data: after others, the
+/// string may be no field of its own.
 Alike alike_at(ByteView bytes, const EntryParts& pattern, LogIndex index) {
   if (const ByteView string = string_at(bytes); !string.empty()) return {string, string};
   ByteView rest = bytes;
@@ -187,13 +188,12 @@ class BlockFiller {
   }
 
   bool on_alike(const EntryParts& pattern, Alike alike, LogIndex index) {
-    const ByteView string = alike.data;
-    const ByteView head = out_.at() == nullptr ? alike.stored : put(pattern, string, index);
+    const ByteView head = out_.at() == nullptr ? alike.stored : put(pattern, alike.data, index);
     if (like_ == nullptr) return decode(head) && block_.entries.back().index == index;
-    const std::size_t data_bytes = without_head(string).size();
+    const std::size_t data_bytes = without_head(alike.data).size();
     Entry& entry = block_.entries.emplace_back(*like_);
     entry.index = index;
-    entry.data = head.subspan(kBeforeData + string.size() - data_bytes, data_bytes);
+    entry.data = head.subspan(kBeforeData + alike.data.size() - data_bytes, data_bytes);
     entry.head = head;
     return true;
   }
@@ -258,6 +258,10 @@ class BlockFiller {
     unused += parts->data.size();
   });
   return result;
+}
+
+bool begins_with_whole_entry(ByteView shortened) {
+  return !shortened.empty() && string_at(shortened).empty();
 }
 
 ShortenedReader::ShortenedReader(SharedBytes shortened, LogIndex first)

@@ -23,6 +23,10 @@ struct ShortenedEntries {
 /// mean size is kDataApartMin or more: the copies would cost more than they save.
 ShortenedEntries shorten(const EntryView& entries, std::size_t saving_min = 1);
 
+/// True for every result of shorten() that has entries. Such results can be joined: no entry then
+/// takes its pattern from an earlier result.
+bool begins_with_whole_entry(ByteView shortened);
+
 /// An entry in the usual form, without extensions.
 struct EntryParts {
   ByteView before_data = {};

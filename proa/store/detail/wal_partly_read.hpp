@@ -11,14 +11,16 @@
 namespace proa::store {
 
 /// The batches within which reads ended. The next read of the same reader goes on there, so a large
-/// batch that is read in parts is read from disk once. Threads: one at a time.
+/// batch that is read in parts is read from disk once. Joined batches count as one. Threads: one at
+/// a time.
 class PartlyReadBatches {
  public:
   static constexpr std::size_t kBatchesMax = 4;  ///< one for each follower of five servers
 
-  /// Removes the batch with this sequence and returns it, if it is here.
+  /// Removes the batch with this sequence and those joined to it, and returns them.
   std::optional<StoredEntries> take(std::uint64_t sequence) {
-    const auto found = std::ranges::find(batches_, sequence, &StoredEntries::batch);
+    const auto found = std::ranges::find_if(
+        batches_, [&](const StoredEntries& kept) { return kept.has_batch(sequence); });
     if (found == batches_.end()) return std::nullopt;
     StoredEntries batch = std::move(*found);
     batches_.erase(found);
@@ -27,7 +29,7 @@ class PartlyReadBatches {
 
   /// If there are too many, the batch that was kept first leaves.
   void keep(StoredEntries batch) {
-    take(batch.batch());
+    take(batch.first_batch());
     if (batches_.size() == kBatchesMax) batches_.erase(batches_.begin());
     batches_.push_back(std::move(batch));
   }

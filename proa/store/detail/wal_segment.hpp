@@ -49,22 +49,31 @@ struct FoundBatch {
 };
 Result<FoundBatch> read_batch(const Segment& segment, std::uint64_t offset);
 
-/// The entries of a whole batch, which are decoded only when they are asked for. Threads: one at a
-/// time.
+/// The entries of one whole batch or of several adjacent ones, which are decoded only when they are
+/// asked for. Threads: one at a time.
 class StoredEntries {
  public:
+  struct Origin {
+    std::uint64_t offset = 0;  ///< of the first batch
+    std::uint64_t first_batch = 0;
+    std::uint64_t last_batch = 0;
+    IndexRange range = {};
+  };
+  /// `bodies`: those of the batches, one after the other.
+  StoredEntries(Origin origin, SharedBytes bodies);
   StoredEntries(std::uint64_t offset, FoundBatch batch);
 
-  std::uint64_t batch() const { return batch_; }  ///< its sequence
-  IndexRange range() const { return range_; }
+  std::uint64_t first_batch() const { return origin_.first_batch; }  ///< its sequence
+  bool has_batch(std::uint64_t batch) const {
+    return origin_.first_batch <= batch && batch <= origin_.last_batch;
+  }
+  IndexRange range() const { return origin_.range; }
   /// The entries of `wanted`, up to `bytes_max` encoded bytes but at least one. `segment` has the
-  /// batch. Errors: corrupt, with file, offset and index.
+  /// batches. Errors: corrupt, with the file, the offset of the first batch and an index.
   Result<EntryView> decode(const Segment& segment, IndexRange wanted, std::size_t bytes_max);
 
  private:
-  std::uint64_t offset_;
-  std::uint64_t batch_;
-  IndexRange range_;
+  Origin origin_;
   wire::ShortenedReader reader_;
 };
 

@@ -14,12 +14,14 @@ struct Watch {
   Fn<void()> before_read = {};  ///< called once
   Fn<void(const std::string& path)> before_open = {};
   std::string dropped = {};  ///< from the page cache, as ranges of MiB
+  std::uint64_t reads = 0;
 };
 
 class WatchedFile final : public File {
  public:
   WatchedFile(std::unique_ptr<File> file, Watch& watch) : file_(std::move(file)), watch_(watch) {}
   Result<std::size_t> read_at(std::uint64_t offset, std::span<std::byte> buffer) const override {
+    ++watch_.reads;
     if (watch_.before_read) std::exchange(watch_.before_read, {})();
     return file_->read_at(offset, buffer);
   }
@@ -42,7 +44,10 @@ class WatchedFile final : public File {
 
 class WatchedFiles final : public FileSystem {
  public:
-  explicit WatchedFiles(Watch& watch) : watch_(watch) {}
+  explicit WatchedFiles(Watch& watch)
+      : WatchedFiles(watch, std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1)) {}
+  WatchedFiles(Watch& watch, std::shared_ptr<testing::SimDisk> disk)
+      : files_(std::move(disk)), watch_(watch) {}
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
     if (watch_.before_open) watch_.before_open(path);
     PROA_TRY(std::unique_ptr<File> file, files_.open(path, mode));
@@ -68,7 +73,7 @@ class WatchedFiles final : public FileSystem {
   std::size_t block_bytes(const std::string& path) override { return files_.block_bytes(path); }
 
  private:
-  testing::SimFileSystem files_{std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1)};
+  testing::SimFileSystem files_;
   Watch& watch_;
 };
 
