@@ -18,7 +18,7 @@ from ports import free_ports  # noqa: E402
 
 ENTRY_BYTES = 250
 SECONDS_MAX = 2
-BATCHES = (16_384, 256)  # commands in one write of the log
+BATCHES = (16_384, 256, 16)  # commands in one write of the log
 STEPS = {"open_seconds": "the log is open and other servers are answered",
          "leader_seconds": "it leads",
          "applied_seconds": "its state machine has applied every command",
@@ -28,7 +28,7 @@ Times = dict[str, float]  # the median seconds until each step
 
 def missing(folder: pathlib.Path, entries: int) -> str:
     """Why the log cannot be written there."""
-    needed = 2 * entries * ENTRY_BYTES  # the disk is not filled
+    needed = 3 * entries * ENTRY_BYTES  # batches of 16 take twice their bytes, and the disk is not filled
     free = shutil.disk_usage(folder).free
     return "" if free >= needed else f"{folder} needs {needed >> 20} MiB free and has {free >> 20} MiB"
 
@@ -70,7 +70,7 @@ def start_table(times: dict[int, Times]) -> str:
 
 
 def start_bars(entries: int, times: dict[int, Times], why: str = "") -> list[Bar]:
-    """The slower log counts. Without times: the bars that were skipped."""
+    """The slowest log counts. Without times: the bars that were skipped."""
     return [Bar(f"seconds to {verb} a log of {entries:,} entries", SECONDS_MAX,
                 max((of[step] for of in times.values()), default=None), at_most=True, why=why)
             for verb, step in (("open", "open_seconds"), ("apply", "applied_seconds"))]
