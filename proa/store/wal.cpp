@@ -222,7 +222,7 @@ Result<EntryView> Wal::read(IndexRange range, std::size_t bytes_max) const {
   std::optional<Error> damage;
   for (int attempt = 0; attempt < kReadsMax; ++attempt) {
     // An error in joined batches names the first of them, so a later attempt joins none.
-    auto read = read_once(range, bytes_max, damage ? Joining::none : Joining::small_batches);
+    auto read = read_once(damage ? 1 : kPlacesMax, range, bytes_max);
     if (read || read.error().code != Errc::corrupt) return read;
     // The segment may have been recycled during the read. The same error twice is corruption.
     if (damage && *damage == read.error()) return read;
@@ -231,8 +231,8 @@ Result<EntryView> Wal::read(IndexRange range, std::size_t bytes_max) const {
   return fail(*std::move(damage));
 }
 
-Result<EntryView> Wal::read_once(IndexRange range, std::size_t bytes_max, Joining joining) const {
-  const std::size_t places_max = joining == Joining::none ? 1 : kPlacesMax;
+Result<EntryView> Wal::read_once(std::size_t places_max, IndexRange range,
+                                 std::size_t bytes_max) const {
   EntryView entries;
   std::optional<std::uint64_t> cuts;
   while (!range.empty()) {

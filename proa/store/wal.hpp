@@ -61,7 +61,6 @@ class Wal final : public LogStore {
  private:
   class Writer;
   struct Shared;
-  enum class Joining : std::uint8_t { none, small_batches };
   template <class F>
   auto unless_failed(F&& change) -> decltype(change());
   Result<bool> prepare_step();
@@ -71,7 +70,8 @@ class Wal final : public LogStore {
   Result<bool> recycle_one();
   Result<void> recycle_all();
   Result<bool> write_one_footer();
-  Result<EntryView> read_once(IndexRange range, std::size_t bytes_max, Joining joining) const;
+  Result<EntryView> read_once(std::size_t places_max, IndexRange range,
+                              std::size_t bytes_max) const;
 
   std::shared_ptr<FileSystem> files_;
   std::string directory_;

@@ -36,7 +36,7 @@ std::size_t count_adjacent(std::span<const BatchPlace> places) {
 }
 
 /// The shortened entries of the batch in `bytes`. Nothing: it is not the whole batch of `place`, or
-/// the log no longer has all its entries.
+/// some of its entries are not in the log.
 std::optional<ByteView> body_of(ByteView bytes, const BatchPlace& place, std::uint32_t seed) {
   const std::optional<BatchHeader> header = decode_batch_header(bytes, seed);
   if (!header || !belongs_at(*header, place)) return std::nullopt;

@@ -90,34 +90,36 @@ TEST_F(WalInterrupted, TriesAgainAfterSeveralRecycledSegments) {
   EXPECT_LT(0U, log_.counters().rolls_into_recycled);
 }
 
+/// Writes each entry in a batch of its own, starts again after half of them, and reads all.
+EntryView read_after_a_start(Watch& watch, std::uint64_t count, const std::string& command) {
+  Wal log{std::make_shared<WatchedFiles>(watch), "/log", {.segment_bytes = 16U << 20, .seed = 1}};
+  const SharedBytes data = bytes_of(command);
+  for (std::uint64_t index = 1; index <= count; ++index) {
+    if (index == 1 || index == count / 2 + 1) {
+      EXPECT_TRUE(log.open());
+    }
+    const NewEntry entry{.index = {index}, .term = {1}, .data = data};
+    EXPECT_TRUE(log.write({.entries = EntryView{wire::encode_block(std::span{&entry, 1})}}));
+  }
+  return log.read({.first = {1}, .last = {count}}, SIZE_MAX).value();
+}
+
 TEST(WalRead, DropsOnlyEntriesFromBeforeTheStartFromThePageCache) {
   Watch watch;
-  Wal log{std::make_shared<WatchedFiles>(watch), "/log", {.segment_bytes = 16U << 20, .seed = 1}};
-  const SharedBytes mebibyte = bytes_of(std::string(std::size_t{1} << 20, 'x'));
-  for (std::uint64_t index = 1; index <= 10; ++index) {
-    if (index == 1 || index == 6) {
-      ASSERT_TRUE(log.open());
-    }
-    const NewEntry entry{.index = {index}, .term = {1}, .data = mebibyte};
-    ASSERT_TRUE(log.write({.entries = EntryView{wire::encode_block(std::span{&entry, 1})}}));
-  }
-  EXPECT_EQ(log.read({.first = {1}, .last = {10}}, SIZE_MAX).value().size(), 10U);
+  EXPECT_EQ(read_after_a_start(watch, 10, std::string(std::size_t{1} << 20, 'x')).size(), 10U);
   EXPECT_EQ(watch.dropped, "0-2 2-4 ");
 }
 
 TEST(WalRead, DropsJoinedBatchesFromThePageCacheInTheSameWay) {
   Watch watch;
-  Wal log{std::make_shared<WatchedFiles>(watch), "/log", {.segment_bytes = 16U << 20, .seed = 1}};
-  const SharedBytes data = bytes_of(std::string(30'000, 'x'));  // 32 batches in a MiB
-  for (std::uint64_t index = 1; index <= 320; ++index) {
-    if (index == 1 || index == 161) {
-      ASSERT_TRUE(log.open());
-    }
-    const NewEntry entry{.index = {index}, .term = {1}, .data = data};
-    ASSERT_TRUE(log.write({.entries = EntryView{wire::encode_block(std::span{&entry, 1})}}));
-  }
-  EXPECT_EQ(log.read({.first = {1}, .last = {320}}, SIZE_MAX).value().size(), 320U);
+  EXPECT_EQ(read_after_a_start(watch, 320, std::string(30'000, 'x')).size(), 320U);  // 10 MiB
   EXPECT_EQ(watch.dropped, "0-2 2-4 ");
+}
+
+TEST(WalRead, JoinsOnlyBatchesOfAtMost32KiB) {
+  Watch watch;
+  EXPECT_EQ(read_after_a_start(watch, 5, std::string(30'000, 'x')).runs().size(), 2U);
+  EXPECT_EQ(read_after_a_start(watch, 5, std::string(33'000, 'x')).runs().size(), 5U);
 }
 
 }  // namespace
