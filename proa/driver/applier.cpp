@@ -35,7 +35,8 @@ Applier::Applier(ApplierParts parts, Surroundings around)
       read_ahead_({.runtime = parts_->runtime,
                    .logs = parts_->logs,
                    .entries_max = parts_->entries_max,
-                   .bytes_max = kApplyBytesMax},
+                   .bytes_max = kApplyBytesMax,
+                   .part_bytes = parts_->sizes.replay_part_bytes},
                   around.reader_lane, around.turn) {}
 
 /// A state machine with data of its own may have the entries from before the start.
@@ -116,12 +117,12 @@ void Applier::start_next(LogIndex most) {
   const LogIndex first = next(applied_);
   const LogIndex last = std::min(until, applied_ + parts_->entries_max);
   if (std::optional<EntryView> cached = around_.log_cache.view({first, last}))
-    return start(std::move(*cached).prefix(parts_->entries_max, kApplyBytesMax), /*is_short=*/true);
+    return start(std::move(*cached).prefix(parts_->entries_max, kApplyBytesMax));
   // The disk may lack the entries in the cache.
   Result<EntryView> read =
       read_ahead_.take({first, std::min(until, previous(around_.log_cache.first_index()))});
   if (!read) return stop_after(std::move(read).error());
-  if (!read->empty()) start(*std::move(read), /*is_short=*/false);
+  if (!read->empty()) start(*std::move(read));
 }
 
 /// The driver is still carrying out the effects of this turn.
@@ -131,15 +132,14 @@ void Applier::stop_after(Error why) {
       lifetime_.guard([this, why = std::move(why)] { around_.turn.stop_after(why); }));
 }
 
-void Applier::start(EntryView entries, bool is_short) {
+void Applier::start(EntryView entries) {
   busy_ = true;
   started_ = entries.last_index();
   auto job = std::make_shared<Job>();
   job->parts = parts_;
   job->entries = std::move(entries);
   job->answers.wanted = around_.callers.entries().waiting_in(job->range());
-  Fn<void()> task = lifetime_.task<&Applier::finished>(this, std::move(job));
-  is_short ? around_.fsm_lane.post_short(std::move(task)) : around_.fsm_lane.post(std::move(task));
+  around_.fsm_lane.post_short(lifetime_.task<&Applier::finished>(this, std::move(job)));
 }
 
 void Applier::finished(Job& job) {

@@ -12,6 +12,7 @@
 #include "proa/driver/pending_callers.hpp"
 #include "proa/driver/probe.hpp"
 #include "proa/driver/read_ahead.hpp"
+#include "proa/driver/round_sizes.hpp"
 #include "proa/driver/turn.hpp"
 #include "proa/model/long_work.hpp"
 #include "proa/port/fsm.hpp"
@@ -27,6 +28,7 @@ struct ApplierParts {
   std::shared_ptr<Probe> probe = {};  ///< may be absent
   std::size_t entries_max = 1024;     ///< per call of Fsm::apply
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
+  RoundSizes sizes = {};
 };
 
 /// Runs committed entries through the state machine in order, one call at a time, on the fsm lane.
@@ -83,7 +85,7 @@ class Applier {
 
  private:
   struct Job;
-  void start(EntryView entries, bool is_short);
+  void start(EntryView entries);
   void stop_after(Error why);
   void finished(Job& job);
   void start_fsm_task();

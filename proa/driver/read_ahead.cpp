@@ -7,6 +7,22 @@
 #include "proa/driver/read_entries.hpp"
 
 namespace proa::driver {
+namespace {
+
+/// The first entries of `range`. Blocking.
+Result<EntryView> read_part_of(const ReadAhead::Parts& parts, IndexRange range) {
+  EntryView part;
+  for (std::size_t reads = 0; reads < ReadAhead::kReadsMax && !range.empty(); ++reads) {
+    const LogIndex last = std::min(range.last, previous(range.first + parts.entries_max));
+    PROA_TRY(const EntryView read, read_entries(*parts.logs, {range.first, last}, parts.bytes_max));
+    part.append(read);
+    if (part.encoded_bytes() >= parts.part_bytes) break;
+    range.first = next(part.last_index());
+  }
+  return part;
+}
+
+}  // namespace
 
 Result<EntryView> ReadAhead::take(IndexRange range) {
   PROA_ASSERT(!range.empty());
@@ -17,13 +33,16 @@ Result<EntryView> ReadAhead::take(IndexRange range) {
   }
   EntryView taken;
   if (!read_.empty()) {
-    PROA_TRY(const EntryView part, read_.front());
-    taken = part.sub({.first = next_, .last = std::min(range.last, part.last_index())});
+    const Result<EntryView>& part = read_.front();
+    if (!part) return part;
+    const LogIndex last = std::min(range.last, previous(next_ + parts_.entries_max));
+    taken = part->sub({.first = next_, .last = std::min(last, part->last_index())});
     next_ = next(taken.last_index());
-    if (part.last_index() < next_) read_.pop_front();
+    if (part->last_index() < next_) read_.pop_front();
   }
-  const std::uint64_t left = IndexRange{.first = next_, .last = range.last}.size();
-  while (parts() < std::min<std::uint64_t>(kPartsMax, left))
+  const bool has_entries = !read_.empty() && read_.back();
+  const IndexRange left{has_entries ? next(read_.back()->last_index()) : next_, range.last};
+  while (parts() < kPartsMax && reading_ < left.size())
     read_part(range.last);
   return taken;
 }
@@ -39,11 +58,8 @@ void ReadAhead::read_part(LogIndex last) {
   lane_.post(lane_task(
       parts_.runtime,
       [parts = parts_, unread = unread_, last]() -> Result<EntryView> {
-        const IndexRange range{.first = *unread,
-                               .last = std::min(last, previous(*unread + parts.entries_max))};
-        if (range.empty()) return EntryView{};
-        PROA_TRY(EntryView part, read_entries(*parts.logs, range, parts.bytes_max));
-        *unread = next(part.last_index());
+        PROA_TRY(EntryView part, read_part_of(parts, {*unread, last}));
+        *unread = *unread + part.size();
         return part;
       },
       lifetime_.guard([this, unread = unread_](Result<EntryView> part) {

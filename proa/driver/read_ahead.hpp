@@ -16,12 +16,15 @@ class ReadAhead {
  public:
   /// One part is being read, and the lane need not wait for the loop to begin the next one.
   static constexpr std::size_t kPartsMax = 2;
+  /// Of one part. A stop waits for them, and a store may be slow.
+  static constexpr std::size_t kReadsMax = 64;
 
   struct Parts {
     std::shared_ptr<Runtime> runtime = {};
     std::shared_ptr<LogStore> logs = {};
-    std::size_t entries_max = 0;  ///< of one part
-    std::size_t bytes_max = 0;    ///< of one part, unless it is a single entry
+    std::size_t entries_max = 0;  ///< of one read of the log, and of one call of take
+    std::size_t bytes_max = 0;    ///< of one read, unless it is a single entry
+    std::size_t part_bytes = 0;   ///< a smaller part gets a further read
   };
   /// `lane` and `turn` must outlive this object.
   ReadAhead(Parts parts, LaneExecutor& lane, Turn& turn)
@@ -29,7 +32,7 @@ class ReadAhead {
 
   /// Returns the first entries of `range`, and reads the next ones. All of `range` must be
   /// committed and in the log. Empty: they are not read yet; a turn follows when they are.
-  /// Errors: those of LogStore::read, once all entries before them are taken.
+  /// Errors: those of LogStore::read, once the parts before them are taken.
   Result<EntryView> take(IndexRange range);
   /// Drops the entries that were read, and the results of the reads under way.
   void drop();

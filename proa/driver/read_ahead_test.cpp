@@ -110,6 +110,33 @@ TEST_F(ReadingAhead, IgnoresTheReadsForEntriesThatWereSkipped) {
   EXPECT_EQ(take(91, 100), "91..100");
 }
 
+struct ReadingSmallEntries : WithALog {
+  ReadAhead reader{{.runtime = runtime,
+                    .logs = logs,
+                    .entries_max = 1,
+                    .bytes_max = 3500,
+                    .part_bytes = SIZE_MAX},
+                   *fsm_reader_lane,
+                   turn};
+};
+
+TEST_F(ReadingSmallEntries, LimitsTheReadsOfAPart) {
+  write(1000);
+  ASSERT_TRUE(reader.take({{1}, {1000}}));
+  settle();
+  EXPECT_EQ(journal.words.size(), ReadAhead::kPartsMax * ReadAhead::kReadsMax);
+}
+
+TEST_F(ReadingSmallEntries, WakesNoThreadOnceTheRangeIsRead) {
+  write(10);
+  ASSERT_TRUE(reader.take({{1}, {10}}));
+  settle();
+  turn.requests = 0;
+  EXPECT_EQ(reader.take({{1}, {10}}).value().size(), 1U);
+  settle();
+  EXPECT_EQ(turn.requests, 0U);
+}
+
 struct ApplyingFromTheLog : WithALog {
   void run_turn() {
     applier.start_next();
@@ -118,13 +145,44 @@ struct ApplyingFromTheLog : WithALog {
 };
 
 TEST_F(ApplyingFromTheLog, ReadsWhileTheStateMachineIsBusy) {
-  write(5000);
+  write(5000, 500);  // two reads fill a part
   runtime->block_lane_until(Lane::fsm, scheduler.now() + 1h);
   applier.add({{1}, {5000}});
   run_turn();
   run_turn();
   EXPECT_EQ(applier.started(), LogIndex{1024});
-  EXPECT_EQ(journal.take(), "read1..1024 read1025..2048 read2049..3072");
+  EXPECT_EQ(journal.take(), "read1..1024 read1025..2048 read2049..3072 read3073..4096");
+}
+
+TEST_F(ApplyingFromTheLog, AppliesOnePartInSeveralCalls) {
+  write(2100);
+  applier.add({{1}, {2100}});
+  run_turn();
+  EXPECT_EQ(journal.take(), "read1..1024 read1025..2048 read2049..2100");
+  for (int turns = 0; turns < 3; ++turns)
+    run_turn();
+  EXPECT_EQ(journal.take(), "apply1..1024 apply1025..2048 apply2049..2100");
+}
+
+// A short task needs no other thread if the state machine is quick.
+TEST_F(ApplyingFromTheLog, PostsTheCallsAsShortTasks) {
+  struct ShortTasks final : LaneExecutor {
+    void post(Fn<void()>) override { ADD_FAILURE() << "the task is not short"; }
+    void post_short(Fn<void()> task) override { task(); }
+  } lane;
+  Applier quick{{.runtime = runtime, .fsm = fsm, .logs = logs},
+                {.log_cache = log_cache,
+                 .callers = callers,
+                 .fsm_lane = lane,
+                 .reader_lane = *fsm_reader_lane,
+                 .turn = turn}};
+  write(3);
+  quick.add({{1}, {3}});
+  for (int turns = 0; turns < 2; ++turns) {
+    quick.start_next();
+    settle();
+  }
+  EXPECT_EQ(quick.applied(), LogIndex{3});
 }
 
 TEST_F(ApplyingFromTheLog, TakesTheEntriesInTheCacheFromThere) {

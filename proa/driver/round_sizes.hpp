@@ -4,8 +4,8 @@
 
 namespace proa::driver {
 
-/// The sizes at which a leader changes how it handles rounds. Only the simulator has other values
-/// (Probe::round_sizes).
+/// The sizes at which a leader changes how it handles rounds, and that of a replay's parts. Only
+/// the simulator has other values (Probe::round_sizes).
 struct RoundSizes {
   /// So many commands must be open at once before the leader tries to split rounds.
   std::size_t split_commands = 512;
@@ -21,6 +21,10 @@ struct RoundSizes {
   /// With Config::apply_before_sync, no round begins while so many bytes are not durable here. A
   /// snapshot, a stop and the next vote wait for them.
   std::size_t undurable_bytes = std::size_t{16} << 20;
+  /// A part of a replay ends with the read that reaches this size. Each part wakes two threads,
+  /// which takes long beside the work for a few small entries. With larger parts or reads, glibc
+  /// may return their memory to the system after each one.
+  std::size_t replay_part_bytes = std::size_t{768} << 10;
 };
 
 }  // namespace proa::driver

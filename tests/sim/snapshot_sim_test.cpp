@@ -192,6 +192,7 @@ TEST_P(Snapshots, SurviveAPowerCutAtEveryStepOfAnInstallation) {
     const std::size_t late = trio.follower();
     trio.cluster.crash(late, Crash::power);
     trio.leave_behind(late);
+    trio.cluster.run_for(1s);  // a request with the compacted entries may still wait for `late`
     const std::uint64_t before = trio.cluster.counters().crashes;
     trio.cluster.start_and_crash_after(late, step, Crash::power);
     trio.cluster.run_for(5s);

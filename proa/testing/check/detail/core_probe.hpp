@@ -28,7 +28,8 @@ class CoreProbe final : public driver::Probe {
     return {.split_commands = 2,
             .round_bytes = 16 << 10,
             .large_write_bytes = 512,
-            .undurable_bytes = 16 << 10};
+            .undurable_bytes = 16 << 10,
+            .replay_part_bytes = 512};
   }
   void taken(const core::Effects&, const core::View& view) override {
     Invariants::CoreState state{
