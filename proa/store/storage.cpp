@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "proa/model/damage_advice.hpp"
 #include "proa/model/replaced_log.hpp"
 #include "proa/store/detail/directory.hpp"
 #include "proa/store/detail/wal_recovery.hpp"
@@ -166,6 +167,8 @@ Result<StoredState> inspect_storage(const std::shared_ptr<FileSystem>& files,
   if (!has_log) return state;
   PROA_TRY(const LogSummary summary, store::inspect_wal(*files, log_directory));
   const EntriesSummary& log = summary.log;
+  if (!log.entries.empty() && log.term_starts.empty())
+    return fail(Errc::corrupt, log_directory + ": its footers name no term" + kDamageAdvice);
   if (is_replaced(log, state.last)) return state;
   const LogIndex covered = state.last.index;  // by the snapshot
   if (!log.entries.empty() && covered < log.entries.last)

@@ -69,7 +69,9 @@ std::optional<SegmentHeader> decode_segment_header(ByteView bytes) {
   header.block_bytes = reader.get<std::uint32_t>();
   header.previous_chain = reader.get<std::uint32_t>();
   if (!reader.ok() || header.block_bytes < kBlockBytesMin) return std::nullopt;
-  if (header.block_bytes > kBlockBytesMax) return std::nullopt;
+  if (header.block_bytes > kBlockBytesMax || header.block_bytes % kOffsetUnit != 0)
+    return std::nullopt;
+  if (header.sequence == 0 || header.sequence == UINT64_MAX) return std::nullopt;
   if (header.data_bytes < header.first_batch_offset() + header.block_bytes) return std::nullopt;
   return header;
 }

@@ -45,6 +45,13 @@ TEST(WalFormat, RefusesASegmentHeaderOutOfRange) {
   SegmentHeader no_room = good;
   no_room.data_bytes = 3 * 4096 - 1;
   EXPECT_FALSE(decode_segment_header(encode(no_room)));
+  const SegmentHeader uneven{.sequence = 1, .block_bytes = 4098, .data_bytes = 1 << 20};
+  EXPECT_FALSE(decode_segment_header(encode(uneven)));
+  for (const std::uint64_t sequence : {std::uint64_t{0}, UINT64_MAX}) {
+    SegmentHeader other = good;
+    other.sequence = sequence;
+    EXPECT_FALSE(decode_segment_header(encode(other))) << sequence;
+  }
 }
 
 TEST(WalFormat, RefusesAnUnknownKindOfBatch) {

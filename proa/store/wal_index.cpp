@@ -13,19 +13,24 @@ void WalIndex::add_segment(std::shared_ptr<const Segment> segment) {
   parts_.push_back({.segment = std::move(segment)});
 }
 
-void WalIndex::append(const Appended& appended) {
+bool WalIndex::can_append(const Appended& appended) const {
   const auto [first, count, offset, batch] = appended;
   PROA_ASSERT(!parts_.empty());
-  PROA_ASSERT(offset % kOffsetUnit == 0);
+  const Part& part = parts_.back();
+  const bool fits = offset % kOffsetUnit == 0 && offset / kOffsetUnit <= UINT32_MAX &&
+                    batch - part.segment->header.first_batch <= UINT32_MAX && first < first + count;
+  if (!fits || part.batches.empty()) return fits;
+  return part.next == first && first.value - part.first.value <= UINT32_MAX &&
+         part.batches.back().offset < offset / kOffsetUnit;
+}
+
+void WalIndex::append(const Appended& appended) {
+  PROA_ASSERT(can_append(appended));
+  const auto [first, count, offset, batch] = appended;
   Part& part = parts_.back();
-  if (part.batches.empty()) part.first = part.next = first;
-  PROA_ASSERT(part.next == first);
-  const std::uint64_t distance = first.value - part.first.value;
-  PROA_ASSERT(distance <= UINT32_MAX);
-  PROA_ASSERT(offset / kOffsetUnit <= UINT32_MAX);
+  if (part.batches.empty()) part.first = first;
   const std::uint64_t number = batch - part.segment->header.first_batch;
-  PROA_ASSERT(number <= UINT32_MAX);
-  part.batches.push_back({.first = static_cast<std::uint32_t>(distance),
+  part.batches.push_back({.first = static_cast<std::uint32_t>(first.value - part.first.value),
                           .offset = static_cast<std::uint32_t>(offset / kOffsetUnit),
                           .number = static_cast<std::uint32_t>(number)});
   part.next = first + count;

@@ -27,8 +27,7 @@ std::size_t count_adjacent(std::span<const BatchPlace> places) {
   for (; count + 1 < places.size(); ++count) {
     const BatchPlace& place = places[count];
     const BatchPlace& after = places[count + 1];
-    const bool follows = after.segment == place.segment && after.batch == place.batch + 1 &&
-                         after.offset > place.offset;
+    const bool follows = after.segment == place.segment && after.batch == place.batch + 1;
     if (!follows || after.offset - place.offset > kSmallBatchMax) break;
     if (after.offset - first.offset > kJoinedBytesMax) break;
   }

@@ -19,6 +19,21 @@ struct Candidate {
   FoundSegment found = {};
 };
 
+/// Whether a writer makes such batches. The checksum of a footer does not show that.
+bool is_possible(const BatchRecord& record) {
+  if (record.first_index == LogIndex{}) return false;
+  switch (record.kind) {
+    case BatchKind::entries:
+    case BatchKind::suffix_truncation:
+    case BatchKind::restart:
+      return true;
+    case BatchKind::prefix_removal:
+    case BatchKind::seal:
+      return record.count == 0;
+  }
+  return false;
+}
+
 class Recovery {
  public:
   Recovery(FileSystem& files, std::string directory)
@@ -306,6 +321,10 @@ Result<bool> Recovery::end_of_log(const FoundBatch& batch) {
 Result<void> Recovery::apply(const BatchRecord& record, const EntriesSummary& entries) {
   LogOutline& outline = log_.outline;
   const LogIndex first = record.first_index;
+  const auto impossible = [&] {
+    return corrupt(record.offset, "the footer or the header of a batch has impossible numbers");
+  };
+  if (!is_possible(record)) return impossible();
   const bool cuts = record.kind != BatchKind::entries && record.kind != BatchKind::seal;
   const bool fits = record.kind == BatchKind::suffix_truncation ? first <= outline.next()
                                                                 : cuts || first == outline.next();
@@ -326,10 +345,12 @@ Result<void> Recovery::apply(const BatchRecord& record, const EntriesSummary& en
     log_.removal_segment = segment().header.sequence;
   }
   if (record.count > 0) {
-    log_.index.append({.first = first,
-                       .count = record.count,
-                       .offset = record.offset,
-                       .batch = log_.tail.last_batch + 1});
+    const WalIndex::Appended batch{.first = first,
+                                   .count = record.count,
+                                   .offset = record.offset,
+                                   .batch = log_.tail.last_batch + 1};
+    if (!log_.index.can_append(batch)) return impossible();
+    log_.index.append(batch);
   }
   outline.append(entries);
   outline.hint(record.commit_hint);

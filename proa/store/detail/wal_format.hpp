@@ -16,6 +16,7 @@ inline constexpr HeaderKind kSegmentHeader{.magic = 0x53575250, .format = 2};  /
 inline constexpr HeaderKind kBatchHeader{.magic = 0x42575250, .format = 2};    // "PRWB"
 inline constexpr HeaderKind kFooterHeader{.magic = 0x46575250, .format = 1};   // "PRWF"
 
+inline constexpr std::uint64_t kOffsetUnit = 4;  ///< divides the offset of every batch
 inline constexpr std::uint32_t kBlockBytesMin = 4096;
 inline constexpr std::uint32_t kBlockBytesMax = std::uint32_t{1} << 20;
 inline constexpr std::uint16_t kSegmentHeaderBytes = 68;

@@ -31,13 +31,15 @@ class WalIndex {
     std::uint64_t offset = 0;
     std::uint64_t batch = 0;
   };
-  void append(const Appended& appended);
+  /// Whether the batch follows the last one of the newest segment, and its numbers fit the index.
+  bool can_append(const Appended& appended) const;
+  void append(const Appended& appended);  ///< asserts can_append()
   void cut_suffix(LogIndex from);
   void cut_prefix(LogIndex first);
   void restart(LogIndex next);
 
   /// The batches of the first entries of `range`, in order, at most `batches_max`. Empty if
-  /// range.first is not in the log.
+  /// range.first is not in the log. Within a segment their offsets rise.
   std::vector<BatchPlace> find(IndexRange range, std::size_t batches_max) const;
   /// The index from which on the batches take at most `bytes`, except that the newest one may take
   /// more.
@@ -67,7 +69,6 @@ class WalIndex {
     LogIndex first_of(std::size_t batch) const { return first + batches[batch].first; }
     bool used(LogIndex log_first) const { return !batches.empty() && next > log_first; }
   };
-  static constexpr std::uint64_t kOffsetUnit = 4;
 
   std::size_t batch_with(const Part& part, LogIndex index) const;
 
