@@ -17,9 +17,40 @@ bool continues_after(const TermIndex& log, LogPosition snapshot) {
   return log.first_index() == next(snapshot.index) || log.term_at(snapshot.index) == snapshot.term;
 }
 
+/// Empty if there is none.
+std::string contradiction_in(const EntriesSummary& log) {
+  const IndexRange& entries = log.entries;
+  if (entries.first == LogIndex{}) return "no entry has index 0";
+  for (const ConfigurationAt& at : log.configurations) {
+    if (entries.last < at.index) return "it has a configuration at index " + to_string(at.index);
+  }
+  if (entries.empty()) return {};
+  const std::vector<LogPosition>& starts = log.term_starts;
+  if (starts.empty() || entries.first < starts.front().index)
+    return "term_starts lacks the first entry";
+  const bool rise = std::ranges::is_sorted(starts, {}, &LogPosition::index) &&
+                    std::ranges::is_sorted(starts, {}, &LogPosition::term);
+  if (!rise) return "the terms or indexes in term_starts fall";
+  if (next(entries.last) < starts.back().index)
+    return "term_starts ends at index " + to_string(starts.back().index);
+  return {};
+}
+
 }  // namespace
 
+Result<void> check(const LogSummary& summary) {
+  const std::string why = contradiction_in(summary.log);
+  if (why.empty()) return {};
+  const IndexRange& entries = summary.log.entries;
+  return fail(Errc::corrupt,
+              "LogStore::open reports the entries " + to_string(entries.first) + ".." +
+                  to_string(entries.last) + ", but " + why +
+                  ". If the store is your own, correct it. Otherwise the log is damaged" +
+                  kDamageAdvice);
+}
+
 Result<void> check(const StoredState& stored) {
+  PROA_TRY(check(stored.log));
   const TermIndex log{stored.log.log};
   const LogPosition snapshot = last_of(stored.snapshot);
   if (next(snapshot.index) < log.first_index()) {

@@ -103,6 +103,38 @@ TEST(Startup, RefusesStateThatDoesNotBelongTogether) {
   EXPECT_FALSE(check(restored({}, {8}, snapshot_at({5}, {7}), Term{}))) << "no stored term at all";
 }
 
+/// Why the entries 5..8 with these terms are refused; empty if they are not.
+std::string refusal_of(std::vector<LogPosition> term_starts, LogIndex configuration = {8}) {
+  Restored disk = restored({}, {5}, snapshot_at({1}, {4}));
+  disk.log.log = {.entries = {{5}, {8}},
+                  .term_starts = std::move(term_starts),
+                  .configurations = {{voters({a, b}), configuration}}};
+  const Result<void> checked = check(disk);
+  if (checked) return {};
+  EXPECT_EQ(checked.error().code, Errc::corrupt);
+  return checked.error().detail;
+}
+
+TEST(Startup, RefusesASummaryThatContradictsItself) {
+  using testing::HasSubstr;
+  EXPECT_THAT(refusal_of({}), HasSubstr("entries 5..8, but term_starts lacks the first entry"));
+  EXPECT_THAT(refusal_of({{{1}, {6}}}), HasSubstr("lacks the first entry"));
+  EXPECT_THAT(refusal_of({{{2}, {5}}, {{1}, {7}}}), HasSubstr("fall"));
+  EXPECT_THAT(refusal_of({{{1}, {5}}, {{2}, {7}}, {{3}, {6}}}), HasSubstr("fall"));
+  EXPECT_THAT(refusal_of({{{1}, {5}}, {{2}, {10}}}), HasSubstr("ends at index 10"));
+  EXPECT_THAT(refusal_of({{{1}, {5}}}, {9}), HasSubstr("a configuration at index 9"));
+  const Result<void> from_zero = check(LogSummary{.log = {.entries = {{0}, {0}}}});
+  ASSERT_FALSE(from_zero);
+  EXPECT_THAT(from_zero.error().detail, HasSubstr("no entry has index 0"));
+}
+
+// Stores of users may report these, and they leave no doubt about any entry.
+TEST(Startup, AcceptsTermStartsThatAreNotNeeded) {
+  EXPECT_EQ(refusal_of({{{1}, {2}}, {{2}, {3}}}, {1}), "") << "of entries that were removed";
+  EXPECT_EQ(refusal_of({{{1}, {5}}, {{1}, {6}}}), "") << "of the same term";
+  EXPECT_EQ(refusal_of({{{1}, {5}}, {{2}, {9}}}), "") << "of the next entry";
+}
+
 TEST(Startup, RefusesASnapshotWithALaterConfiguration) {
   Restored disk = restored({1, 1}, {1}, snapshot_at({1}, {2}));
   disk.snapshot->configuration.index = {3};

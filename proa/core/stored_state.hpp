@@ -18,7 +18,12 @@ struct StoredState {
 };
 using Restored = StoredState;
 
-/// Checks that term, log and snapshot belong together. Consensus asserts it. Errors: corrupt.
+/// Checks that the summary does not contradict itself: the log store may be the user's.
+/// Errors: corrupt.
+Result<void> check(const LogSummary& summary);
+
+/// Checks the summary, and that term, log and snapshot belong together. Consensus asserts it.
+/// Errors: corrupt.
 Result<void> check(const StoredState& stored);
 
 /// A leader's snapshot as this server stores it.

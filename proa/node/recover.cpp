@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "proa/core/stored_state.hpp"
+#include "proa/core/term_index.hpp"
 #include "proa/driver/fsm_snapshot.hpp"
 #include "proa/driver/hard_state.hpp"
 #include "proa/model/replaced_log.hpp"
@@ -18,7 +20,7 @@ LogPosition last_of(const LogSummary& log, const std::optional<SnapshotMeta>& sn
   const LogPosition in_snapshot = snapshot ? snapshot->last : LogPosition{};
   if (log.log.entries.empty() || log.log.entries.last <= in_snapshot.index) return in_snapshot;
   if (is_replaced(log.log, in_snapshot)) return in_snapshot;
-  return {.term = log.log.term_starts.back().term, .index = log.log.entries.last};
+  return core::TermIndex{log.log}.last();
 }
 
 /// Applies the log after the restored snapshot, and returns where the state ends.
@@ -106,6 +108,7 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
   }
   PROA_TRY(driver::check_server_id(stores.stable, config.local_id));
   PROA_TRY(const LogSummary log, stores.logs.open());
+  PROA_TRY(core::check(log));
   PROA_TRY(driver::check_log(stores.stable, log));
   PROA_TRY(const std::optional<SnapshotMeta> snapshot,
            restore_newest(guarded, stores.snapshots, *config.logger, log.log));

@@ -6,6 +6,7 @@
 #include "proa/driver/test_support.hpp"
 #include "proa/node/detail/fsms_test.hpp"
 #include "proa/node/detail/restore_newest.hpp"
+#include "proa/node/stored_configuration.hpp"
 #include "proa/store/memory_log_store.hpp"
 #include "proa/store/memory_snapshot_store.hpp"
 #include "proa/store/memory_stable_store.hpp"
@@ -69,6 +70,37 @@ TEST_F(Recovery, EndsTheWaitForLostEntries) {
   ASSERT_TRUE(driver::save(stable, HardState{.term = {7}, .repair_floor = {{{6}, {9}}}}));
   ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
   EXPECT_EQ(driver::load_hard_state(stable)->repair_floor, std::nullopt);
+}
+
+/// Has the entries 1 and 2 of term 1, and reports `term_starts` for them.
+struct OwnLog final : LogStore {
+  Result<LogSummary> open() override {
+    return LogSummary{.log = {.entries = {{1}, {2}}, .term_starts = term_starts}};
+  }
+  Result<void> write(const LogBatch&) override { return {}; }
+  Result<void> truncate_prefix(LogIndex) override { return {}; }
+  Result<EntryView> read(IndexRange, std::size_t) const override {
+    return driver::entries_at(1, {1, 1});
+  }
+  std::vector<LogPosition> term_starts;
+};
+
+TEST_F(Recovery, RefusesALogStoreThatReportsNoTerms) {
+  OwnLog own;
+  const Stores with_own{.logs = own, .stable = stable, .snapshots = snapshots};
+  const Result<void> done = recover_cluster(config(), fsm, with_own, alone());
+  ASSERT_FALSE(done);
+  EXPECT_EQ(done.error().code, Errc::corrupt);
+  EXPECT_TRUE(snapshots.list()->empty());
+  EXPECT_FALSE(stored_configuration(with_own));
+}
+
+TEST_F(Recovery, IgnoresATermThatStartsAfterTheLastEntry) {
+  OwnLog own;
+  own.term_starts = {{{1}, {1}}, {{2}, {3}}};
+  const Stores with_own{.logs = own, .stable = stable, .snapshots = snapshots};
+  ASSERT_TRUE(recover_cluster(config(), fsm, with_own, alone()));
+  EXPECT_EQ(snapshots.list()->front().last, (LogPosition{{1}, {2}}));
 }
 
 TEST_F(Recovery, CanBeRepeated) {

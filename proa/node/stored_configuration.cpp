@@ -1,5 +1,6 @@
 #include "proa/node/stored_configuration.hpp"
 
+#include "proa/core/stored_state.hpp"
 #include "proa/model/replaced_log.hpp"
 #include "proa/wire/configuration_codec.hpp"
 
@@ -7,6 +8,7 @@ namespace proa {
 
 Result<ConfigurationAt> stored_configuration(Stores stores) {
   PROA_TRY(const LogSummary log, stores.logs.open());
+  PROA_TRY(core::check(log));
   PROA_TRY(stores.snapshots.open());
   PROA_TRY(const std::vector<SnapshotMeta> snapshots, stores.snapshots.list());
   const std::vector<ConfigurationAt>& in_log = log.log.configurations;
