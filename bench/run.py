@@ -345,6 +345,8 @@ def parse_arguments():
     arguments = parser.parse_args()
     if arguments.docs and (arguments.quick or arguments.against):
         parser.error("--docs needs a full run, without --quick and --against")
+    if not pathlib.Path(arguments.data).is_dir():
+        parser.error(f"--data {arguments.data} is no folder; create it on the disk to measure")
     arguments.starts = arguments.starts or (1 if arguments.quick else 11)
     arguments.seconds = arguments.seconds or (0.1 if arguments.quick else 2)
     return arguments
