@@ -36,7 +36,8 @@ Result<EntryView> ReadAhead::take(IndexRange range) {
     const Result<EntryView>& part = read_.front();
     if (!part) return part;
     const LogIndex last = std::min(range.last, previous(next_ + parts_.entries_max));
-    taken = part->sub({.first = next_, .last = std::min(last, part->last_index())});
+    taken = part->sub({.first = next_, .last = std::min(last, part->last_index())})
+                .prefix(parts_.entries_max, parts_.bytes_max);
     next_ = next(taken.last_index());
     if (part->last_index() < next_) read_.pop_front();
   }

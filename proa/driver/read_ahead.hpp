@@ -23,7 +23,7 @@ class ReadAhead {
     std::shared_ptr<Runtime> runtime = {};
     std::shared_ptr<LogStore> logs = {};
     std::size_t entries_max = 0;  ///< of one read of the log, and of one call of take
-    std::size_t bytes_max = 0;    ///< of one read, unless it is a single entry
+    std::size_t bytes_max = 0;    ///< of the same, unless they have a single entry
     std::size_t part_bytes = 0;   ///< a smaller part gets a further read
   };
   /// `lane` and `turn` must outlive this object.

@@ -137,6 +137,21 @@ TEST_F(ReadingSmallEntries, WakesNoThreadOnceTheRangeIsRead) {
   EXPECT_EQ(turn.requests, 0U);
 }
 
+TEST_F(WithALog, TakesNoMoreBytesFromAPartThanFromOneRead) {
+  ReadAhead reader{{.runtime = runtime,
+                    .logs = logs,
+                    .entries_max = 10,
+                    .bytes_max = 3500,
+                    .part_bytes = SIZE_MAX},
+                   *fsm_reader_lane,
+                   turn};
+  write(5, 1000);
+  ASSERT_TRUE(reader.take({{1}, {5}}));
+  settle();
+  EXPECT_EQ(reader.take({{1}, {5}}).value().size(), 3U);
+  EXPECT_EQ(reader.take({{4}, {5}}).value().size(), 2U);
+}
+
 struct ApplyingFromTheLog : WithALog {
   void run_turn() {
     applier.start_next();
