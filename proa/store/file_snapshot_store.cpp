@@ -19,9 +19,15 @@ constexpr std::uint64_t kMetaBytesMax = std::uint64_t{64} << 20;
 constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
 /// The log is written during a snapshot, and may wait at the disk for each write of the sink.
 constexpr std::size_t kWriteBytes = std::size_t{256} << 10;
-/// A state of known size is a copy from a leader or a backup. The log waits for all of it, and
-/// larger writes end sooner.
+/// A server that stores a copy needs all of it before it goes on, and larger writes end sooner.
 constexpr std::size_t kCopyWriteBytes = std::size_t{1} << 20;
+
+/// The bytes until the next sync of a copy, after one of `bytes` that `took` this long.
+std::uint64_t copy_sync_bytes(std::uint64_t bytes, Duration took) {
+  using Store = FileSnapshotStore;
+  const auto fitting = (Store::kCopySyncTime * bytes) / std::max(took, Duration{1});
+  return std::clamp<std::uint64_t>(fitting, Store::kSyncBytes, Store::kCopySyncBytesMax);
+}
 
 bool is_unfinished(const std::string& name) { return name.ends_with(kUnfinished); }
 
@@ -94,12 +100,15 @@ Result<std::uint64_t> crc_of(const File& file) {
 /// The directory of all snapshots. The store and its sinks share it.
 class FileSnapshotStore::Folder {
  public:
-  Folder(std::shared_ptr<FileSystem> files, const std::string& directory, std::size_t retain)
-      : files_(std::move(files)), root_(store::join(directory, "snapshots")), retain_(retain) {}
+  Folder(std::shared_ptr<FileSystem> files, const std::string& directory,
+         FileSnapshotOptions options)
+      : files_(std::move(files)),
+        root_(store::join(directory, "snapshots")),
+        options_(std::move(options)) {}
 
   FileSystem& files() { return *files_; }
   const std::string& root() const { return root_; }
-  std::size_t retain() const { return retain_; }
+  FileSnapshotOptions& options() { return options_; }
   std::string path(const std::string& name) const { return store::join(root_, name); }
 
   /// Fails now, and not at the first snapshot, if the directory is not writable. The file has the
@@ -194,7 +203,7 @@ class FileSnapshotStore::Folder {
 
   /// Removes the oldest of list_all() beyond `retain`.
   Result<void> remove_old(const std::vector<SnapshotMeta>& stored) {
-    for (std::size_t i = retain_; i < stored.size(); ++i)
+    for (std::size_t i = options_.retain; i < stored.size(); ++i)
       PROA_TRY(remove_finished(stored[i].id));
     return {};
   }
@@ -206,15 +215,15 @@ class FileSnapshotStore::Folder {
  private:
   std::shared_ptr<FileSystem> files_;
   std::string root_;
-  std::size_t retain_;
+  FileSnapshotOptions options_;
 };
 
 /// Writes and syncs in the order of hashicorp/raft's FileSnapshotSink, and also syncs the
 /// snapshot's own directory before the rename.
 class FileSnapshotStore::Sink final : public SnapshotSink {
  public:
-  Sink(std::shared_ptr<Folder> folder, SnapshotMeta meta, std::size_t write_bytes)
-      : folder_(std::move(folder)), file_{.meta = std::move(meta)}, write_bytes_(write_bytes) {
+  Sink(std::shared_ptr<Folder> folder, SnapshotMeta meta, std::uint64_t copy_bytes)
+      : folder_(std::move(folder)), file_{.meta = std::move(meta)}, copy_bytes_(copy_bytes) {
     unfinished_ = file_.meta.id + std::string(kUnfinished);
   }
   ~Sink() override { (void)cancel(); }  // the next open removes the rest
@@ -291,9 +300,19 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
       file_.meta.size += bytes.size();
     borrowed_.clear();
     buffer_.clear();
-    if (file_.meta.size - synced_ < kSyncBytes) return {};
-    synced_ = file_.meta.size;
-    return state_->sync();
+    const bool more_writes_follow = file_.meta.size + write_bytes_ <= copy_bytes_;
+    const std::uint64_t unsynced_max = more_writes_follow ? sync_bytes_ : kSyncBytes;
+    return file_.meta.size - synced_ < unsynced_max ? Result<void>{} : sync();
+  }
+
+  Result<void> sync() {
+    const std::uint64_t bytes = file_.meta.size - std::exchange(synced_, file_.meta.size);
+    Fn<Instant()>& now = folder_->options().now;
+    if (!now) return state_->sync();
+    const Instant begun = now();
+    PROA_TRY(state_->sync());
+    sync_bytes_ = copy_sync_bytes(bytes, now() - begun);
+    return {};
   }
 
   Result<void> publish() {
@@ -317,7 +336,9 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
 
   std::shared_ptr<Folder> folder_;
   store::MetaFile file_;
-  std::size_t write_bytes_;
+  const std::uint64_t copy_bytes_;  ///< the size of a copy; 0 for a new state
+  const std::size_t write_bytes_ = copy_bytes_ > 0 ? kCopyWriteBytes : kWriteBytes;
+  std::uint64_t sync_bytes_ = kSyncBytes;  ///< of a copy, between the last sync and the next one
   std::string unfinished_;
   std::unique_ptr<File> state_;
   std::vector<std::byte> buffer_;
@@ -332,14 +353,13 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
 
 FileSnapshotStore::FileSnapshotStore(std::shared_ptr<FileSystem> files,
                                      const std::string& directory, FileSnapshotOptions options)
-    : folder_(std::make_shared<Folder>(std::move(files), directory, options.retain)),
-      unix_milliseconds_(std::move(options.unix_milliseconds)),
-      checks_small_states_late_(options.checks_small_states_late) {}
+    : folder_(std::make_shared<Folder>(std::move(files), directory, std::move(options))) {}
 
 FileSnapshotStore::~FileSnapshotStore() = default;
 
 Result<void> FileSnapshotStore::open() {
-  if (folder_->retain() == 0) return fail(Errc::invalid_config, "retain must be at least 1");
+  if (folder_->options().retain == 0)
+    return fail(Errc::invalid_config, "retain must be at least 1");
   PROA_TRY(store::make_durable_directory(folder_->files(), folder_->root()));
   PROA_TRY(folder_->probe());
   // After a crash the rename in remove_old may be in the page cache only.
@@ -365,7 +385,8 @@ Result<std::unique_ptr<SnapshotSink>> FileSnapshotStore::create(const SnapshotMe
   // A crash may have left one too many. The new snapshot may need its space, or fit without it.
   (void)folder_->remove_old(stored);
   std::int64_t milliseconds = milliseconds_after(stored, prefix);
-  if (unix_milliseconds_) milliseconds = std::max(milliseconds, unix_milliseconds_());
+  if (auto& clock = folder_->options().unix_milliseconds)
+    milliseconds = std::max(milliseconds, clock());
   for (bool taken = true; taken; ++milliseconds) {
     named.id = prefix + std::to_string(milliseconds);
     const std::string path = folder_->path(named.id);
@@ -373,8 +394,7 @@ Result<std::unique_ptr<SnapshotSink>> FileSnapshotStore::create(const SnapshotMe
     PROA_TRY(const bool unfinished, folder_->files().exists(path + std::string(kUnfinished)));
     taken = finished || unfinished;
   }
-  auto sink = std::make_unique<Sink>(folder_, std::move(named),
-                                     meta.size > 0 ? kCopyWriteBytes : kWriteBytes);
+  auto sink = std::make_unique<Sink>(folder_, std::move(named), meta.size);
   PROA_TRY(sink->begin());
   return std::unique_ptr<SnapshotSink>(std::move(sink));
 }
@@ -384,7 +404,7 @@ Result<std::vector<SnapshotMeta>> FileSnapshotStore::list() const {
   PROA_TRY(auto metas, folder_->list_all(&misnamed));
   // The server has state, and its start then names the id that it cannot find.
   if (metas.empty() && !misnamed.empty()) metas.push_back(std::ranges::min(misnamed, newer));
-  if (metas.size() > folder_->retain()) metas.resize(folder_->retain());
+  metas.resize(std::min(metas.size(), folder_->options().retain));
   return metas;
 }
 
@@ -393,7 +413,7 @@ Result<OpenSnapshot> FileSnapshotStore::open(const std::string& id) const {
 }
 
 Result<OpenSnapshot> FileSnapshotStore::open_with_late_check(const std::string& id) const {
-  return open_state(id, checks_small_states_late_ ? 1 : kLateCheckBytesMin);
+  return open_state(id, folder_->options().checks_small_states_late ? 1 : kLateCheckBytesMin);
 }
 
 Result<OpenSnapshot> FileSnapshotStore::open_state(const std::string& id,
