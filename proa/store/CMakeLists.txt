@@ -22,7 +22,7 @@ proa_library(store
           memory_stores_test.cpp peers_json_test.cpp snapshot_list_test.cpp snapshot_writes_test.cpp storage_test.cpp
           wal_damage_test.cpp wal_format_test.cpp wal_full_disk_test.cpp wal_read_test.cpp wal_records_test.cpp
           wal_joined_read_test.cpp wal_lost_segment_test.cpp wal_misplaced_batch_test.cpp wal_sizes_test.cpp wal_test.cpp
-          wal_wrong_footer_test.cpp
+          wal_wrong_footer_test.cpp wal_wrong_size_test.cpp
   TEST_DEPS testing
   LINK    Boost::json)
 proa_define_folders(file_snapshot_store_test.cpp)

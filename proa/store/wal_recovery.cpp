@@ -135,7 +135,6 @@ Result<void> Recovery::discard_unfinished() {
   Segment& segment = *newest.found.segment;
   // Without a header the block size is unknown, so look at every multiple of the smallest one.
   segment.header.block_bytes = kBlockBytesMin;
-  PROA_TRY(segment.header.data_bytes, segment.file->size());
   PROA_TRY(const auto batch, find_block(segment, 0, [&](ByteView block) {
              return resembles_batch_of(block, newest.name.sequence);
            }));
@@ -212,7 +211,7 @@ Result<void> Recovery::replay_segment(bool is_first) {
                    .last_chain = header.previous_chain};
   log_.index.add_segment(candidate.found.segment);
   if (!is_last()) {
-    PROA_TRY(const auto footer, read_footer(segment()));
+    PROA_TRY(const auto footer, read_checked_footer(segment()));
     if (footer) return replay_footer(*footer);
   }
   PROA_TRY(scan());
@@ -304,6 +303,10 @@ Result<bool> Recovery::end_of_log(const FoundBatch& batch) {
   const std::uint64_t expected = tail.last_batch + 1;
   const std::uint32_t seed = crc_seed(segment().header);
   if (!is_last()) return false;
+  // A writer always leaves a block for the seal.
+  const std::uint64_t size = segment().header.data_bytes;
+  if (tail.end + kBatchHeaderBytes + std::min(batch.header.bytes, size) > size)
+    return corrupt(tail.end, "the batches exceed the size in the header of the segment");
   PROA_TRY(const auto later, find_block(segment(), tail.end, [&](ByteView block) {
              const auto header = decode_batch_header(block, seed);
              return header && header->batch > expected;

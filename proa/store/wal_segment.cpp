@@ -12,6 +12,8 @@ namespace proa::store {
 namespace {
 
 constexpr std::size_t kChunkBytes = std::size_t{1} << 20;
+/// WalIndex holds no larger offset. A larger segment has a single oversized batch.
+constexpr std::uint64_t kDataBytesMax = kOffsetUnit << 32;
 
 struct HeaderCopy {
   HeaderState state = HeaderState::damaged;
@@ -26,6 +28,8 @@ Result<HeaderCopy> read_copy(const File& file, std::uint64_t offset) {
   if (copy.state != HeaderState::ok) return copy;
   const auto header = decode_segment_header(bytes);
   if (!header) return HeaderCopy{};
+  PROA_TRY(const std::uint64_t size, file.size());
+  if (header->data_bytes > std::max(kDataBytesMax, size)) return HeaderCopy{};
   copy.header = *header;
   copy.has_older_format = format_of(bytes) < kSegmentHeader.format;
   return copy;
@@ -44,6 +48,16 @@ Result<HeaderCopy> find_second_copy(const File& file) {
 
 Failure corrupt(const Segment& segment, std::uint64_t offset, const std::string& what) {
   return fail(Errc::corrupt, segment.place(offset) + ": " + what);
+}
+
+/// False also if the batch is damaged, misplaced or cannot be read: a start then relies on
+/// `record`.
+bool batch_contradicts(const Segment& segment, const BatchRecord& record, std::uint64_t sequence) {
+  std::array<std::byte, kHeaderBytesMax> bytes{};
+  if (!read_padded(*segment.file, record.offset, bytes)) return false;
+  const auto batch = decode_batch_header(bytes, crc_seed(segment.header));
+  if (!batch || batch->batch != sequence) return false;
+  return batch->kind != record.kind || batch->first_index != record.first_index;
 }
 
 }  // namespace
@@ -107,6 +121,10 @@ Result<FoundBatch> read_batch(const Segment& segment, std::uint64_t offset) {
   found.header = *batch;
   const std::uint64_t room = header.data_bytes - offset - kBatchHeaderBytes;
   if (batch->bytes > room) return found;
+  if (batch->bytes > kChunkBytes) {  // the file may be much shorter than its header says
+    PROA_TRY(const std::uint64_t size, segment.file->size());
+    if (batch->bytes > size) return found;
+  }
 
   const auto memory = std::make_shared_for_overwrite<std::byte[]>(batch->bytes);
   const std::span<std::byte> body{memory.get(), batch->bytes};
@@ -155,7 +173,7 @@ Result<EntryView> StoredEntries::decode(const Segment& segment, IndexRange wante
 Result<std::optional<std::uint64_t>> find_block(const Segment& segment, std::uint64_t offset,
                                                 Fn<bool(ByteView)> matches) {
   const std::uint64_t block = segment.header.block_bytes;
-  const std::uint64_t end = segment.header.data_bytes;
+  PROA_TRY(const std::uint64_t end, segment.file->size());
   std::vector<std::byte> chunk(round_up(std::min<std::uint64_t>(kChunkBytes, end), block));
   for (std::uint64_t at = round_up(offset, block); at < end;) {
     PROA_TRY(read_padded(*segment.file, at, chunk));
@@ -182,6 +200,23 @@ Result<std::optional<Footer>> read_footer(const Segment& segment) {
   return std::optional<Footer>{Footer{.records = *std::move(records),
                                       .last_batch = header->last_batch,
                                       .last_chain = header->last_chain}};
+}
+
+Result<std::optional<Footer>> read_checked_footer(const Segment& segment) {
+  PROA_TRY(std::optional<Footer> footer, read_footer(segment));
+  if (!footer) return footer;
+  std::uint64_t sequence = segment.header.first_batch;
+  const Result<void> checked = footer->records.for_each(
+      [&](const BatchRecord& record, const EntriesSummary&) -> Result<void> {
+        const bool removes =
+            record.kind == BatchKind::prefix_removal || record.kind == BatchKind::restart;
+        if (removes && batch_contradicts(segment, record, sequence))
+          return corrupt(segment, record.offset, "the footer names another batch there");
+        ++sequence;
+        return {};
+      });
+  if (!checked) footer.reset();
+  return footer;
 }
 
 }  // namespace proa::store

@@ -19,6 +19,7 @@ constexpr std::size_t kFirstRecord = 12;  // in the body of a footer
 constexpr std::size_t kRecordBytes = 36;
 constexpr std::size_t kOffsetInRecord = 4;
 constexpr std::size_t kIndexInRecord = 12;
+constexpr std::size_t kRemoval = 6;  // the number of its batch, from 0
 constexpr LogIndex kLast{2 * kBatches};
 
 /// The first segment has a footer with batches of each kind but a restart.
@@ -72,12 +73,43 @@ TEST_F(WalWrongFooter, RefusesOffsetsThatFallOrDoNotFitTheIndex) {
 }
 
 TEST_F(WalWrongFooter, RefusesBatchesThatNoWriterMakes) {
-  const std::size_t removal = kFirstRecord + 6 * kRecordBytes;  // its first index is 2
+  flip_bit(0, kFirstBatch);  // so that only the footer tells what these batches were
+  flip_bit(0, kFirstBatch + kRemoval * kBlock);
+  const std::size_t removal = kFirstRecord + kRemoval * kRecordBytes;  // its first index is 2
   for (const Change change :
        {Change{removal, 3}, {removal + kIndexInRecord, -2}, {kFirstRecord, 2}}) {
     start_with(change);  // an unknown kind, the index 0, a removal with entries
     EXPECT_THAT(refusal(), HasSubstr("has impossible numbers")) << change.place;
   }
+}
+
+TEST_F(WalWrongFooter, IsReplacedIfItRemovesMoreThanItsBatches) {
+  // A batch of entries and the seal become a restart, and the removal gets a later index.
+  for (const Change change : {Change{kFirstRecord + 3 * kRecordBytes, 3},
+                              {kFirstRecord + kBatches * kRecordBytes, -1},
+                              {kFirstRecord + kRemoval * kRecordBytes + kIndexInRecord, 3}}) {
+    start_with(change);
+    ASSERT_TRUE(opened_) << opened_.error().detail;
+    EXPECT_EQ(opened_->log.entries, (IndexRange{LogIndex{2}, kLast})) << change.place;
+    prepare_all();
+    EXPECT_EQ(log_->counters().footers, 1U);
+  }
+}
+
+TEST_F(WalWrongFooter, IsNotSuspectedBecauseAnotherBatchReplacedItsRemoval) {
+  const std::vector<std::byte> bytes = content(0);
+  overwrite(0, kFirstBatch + kRemoval * kBlock, ByteView{bytes}.subspan(kFirstBatch, kBlock));
+  start();
+  ASSERT_TRUE(opened_) << opened_.error().detail;
+  EXPECT_EQ(opened_->log.entries, (IndexRange{LogIndex{2}, kLast}));
+}
+
+TEST_F(WalWrongFooter, IsNotSuspectedBecauseItsRemovalCannotBeRead) {
+  SimFileSystem files(disk_);
+  const auto segment = store::find_segment(files, kDirectory, segments().front())->segment;
+  disk_->fail_after(3, testing::DiskFault::Kind::read_error);  // after the two reads of the footer
+  EXPECT_TRUE(store::read_checked_footer(*segment).value());
+  EXPECT_FALSE(disk_->has_fault_due());
 }
 
 TEST_F(WalWrongFooter, RefusesEachWrongNumberOrReturnsNoWrongEntry) {
@@ -92,6 +124,7 @@ TEST_F(WalWrongFooter, RefusesEachWrongNumberOrReturnsNoWrongEntry) {
         continue;
       }
       const IndexRange all = opened_->log.entries;
+      ASSERT_LE(all.first, LogIndex{2});
       ASSERT_EQ(all.last, kLast);
       const Result<EntryView> read = log_->read(all, SIZE_MAX);
       if (!read) continue;

@@ -77,13 +77,16 @@ class StoredEntries {
   wire::ShortenedReader reader_;
 };
 
-/// The offset of the first block from `offset` to the end of the data for which `matches` returns
-/// true.
+/// The offset of the first block from `offset` on for which `matches` returns true. The search ends
+/// with the file, since the header may name a wrong size.
 Result<std::optional<std::uint64_t>> find_block(const Segment& segment, std::uint64_t offset,
                                                 Fn<bool(ByteView block)> matches);
 
 /// Nothing: it is missing or damaged.
 struct Footer;
 Result<std::optional<Footer>> read_footer(const Segment& segment);
+/// Also nothing if a batch contradicts a prefix removal or a restart in the footer: the log would
+/// delete segments for it.
+Result<std::optional<Footer>> read_checked_footer(const Segment& segment);
 
 }  // namespace proa::store
