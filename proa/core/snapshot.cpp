@@ -63,6 +63,17 @@ void Consensus::on(Instant now, const Received<InstallSnapshotRequest>& received
     if (differs) report_committed_conflict(request.term, request.leader, last.index);
     return reply(received, {.term = term(), .success = !differs});
   }
+  // A snapshot of an earlier term belongs to another log. The store sorts by term first, so a start
+  // would use an own snapshot of the later term instead, and find a gap before the log.
+  if (last.term < log_.term_at(commit_index_)) {
+    report(Incident::Kind::commit_contradicted, request.leader,
+           "the leader of term " + to_string(request.term) + " sent a snapshot that ends at " +
+               to_string(last) +
+               ", but this server has committed an entry of a later term; the snapshot is refused. "
+               "An interrupted restore or a forced recovery may have left different logs. To "
+               "replace this server's state, take a new snapshot on the leader");
+    return reply(received, {.term = term()});
+  }
   if (installing_) return reply(received, {.term = term()});  // one at a time; the leader retries
   // A former leader's own snapshot may still wait for its log, and must be stored first.
   if (durable_index() < sent_to_fsm_) return reply(received, {.term = term()});

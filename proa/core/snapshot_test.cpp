@@ -127,6 +127,16 @@ TEST(InstallSnapshot, ThatContradictsCommittedEntriesIsRefusedAndReported) {
   EXPECT_EQ(effects.incidents[0].kind, Incident::Kind::commit_contradicted);
 }
 
+TEST(InstallSnapshot, ThatEndsInAnEarlierTermThanACommittedEntryIsRefusedAndReported) {
+  Consensus server = test::server({.log = {1, 1, 2, 3}, .term = {4}, .commit_hint = {3}});
+  server.step(t0, install(b, {4}, meta({{1}, {9}}), 1));
+  server.step(t0, install(b, {4}, meta({{2}, {9}}), 2));  // only the last entry has a later term
+  const Effects effects = take_and_persist(server);
+  EXPECT_THAT(effects.send_now, testing::ElementsAre(answer(InstallSnapshotReply{.term = {4}})));
+  EXPECT_EQ(effects.incidents.at(0).kind, Incident::Kind::commit_contradicted);
+  EXPECT_EQ(effects.install, RequestId{2});
+}
+
 // recover_cluster commits what a server has, also entries that the new leader's log lacks. Terms
 // never fall along a log, so a later term before the end of the own snapshot shows another log.
 TEST(Snapshot, ThatEndsInAnEarlierTermThanTheLeadersEntriesIsReported) {
