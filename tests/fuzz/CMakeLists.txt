@@ -1,19 +1,19 @@
-# Fuzzers of what comes from clients and other servers. `.ci/run fuzzers` builds them with clang and
+# Fuzzers of what comes from clients, other servers and the disk. `.ci/run fuzzers` builds them with clang and
 # sanitizers, and runs a fixed set of inputs. To search, give a program a folder for new inputs:
 #   build/fuzz/bin/fuzz_wire_requests -max_total_time=600 FOLDER build/fuzz/tests/fuzz/corpus/requests
 if(PROA_FUZZ AND NOT CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   message(FATAL_ERROR "PROA_FUZZ needs clang; `cmake --preset fuzz` chooses it.")
 endif()
 
-# fuzzer(<name> DEPS ... OPTIONS ...): the program fuzz_<name>, and the test fuzz.<name>, which runs it
+# fuzzer(<name> DEPS ... [SOURCES ...] OPTIONS ...): the program fuzz_<name>, and the test fuzz.<name>, which runs it
 # with these options. Other builds only compile its source, so that it keeps up with the tested code.
 function(fuzzer name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "DEPS;OPTIONS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "DEPS;SOURCES;OPTIONS")
   if(NOT PROA_FUZZ)
-    proa_library(fuzz_${name} LAYER 11 DEPS ${arg_DEPS} SOURCES fuzz_${name}.cpp)
+    proa_library(fuzz_${name} LAYER 11 DEPS ${arg_DEPS} SOURCES fuzz_${name}.cpp ${arg_SOURCES})
     return()
   endif()
-  proa_executable(fuzz_${name} LAYER 11 DEPS ${arg_DEPS} SOURCES fuzz_${name}.cpp)
+  proa_executable(fuzz_${name} LAYER 11 DEPS ${arg_DEPS} SOURCES fuzz_${name}.cpp ${arg_SOURCES})
   target_compile_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
   target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
   add_dependencies(fuzzers fuzz_${name})
@@ -44,3 +44,7 @@ fuzzer(resp_requests DEPS server_redis
        OPTIONS -runs=200000 -max_len=1200 -dict=${CMAKE_CURRENT_SOURCE_DIR}/resp.dict)
 fuzzer(data_commands DEPS kv server_redis OPTIONS -runs=20000 -max_len=128)
 fuzzer(kv_encodings DEPS kv server_replica server_redis OPTIONS -runs=50000 -max_len=256)
+fuzzer(data_directory DEPS node store testing transport SOURCES machine.hpp stored_files.hpp stored_files.cpp
+       OPTIONS -runs=10000 -max_len=25 -len_control=0 -timeout=20)
+fuzzer(peer_messages DEPS node store testing transport SOURCES machine.hpp
+       OPTIONS -runs=2000 -max_len=200 -len_control=0 -timeout=20)
