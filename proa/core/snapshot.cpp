@@ -56,7 +56,8 @@ void Consensus::on(Instant now, const Received<InstallSnapshotRequest>& received
   if (!accept_leader(now, request.term, request.leader)) return reply(received, {.term = term()});
 
   const LogPosition last = request.snapshot.last;
-  if (log_.term_at(last.index) == last.term) commit_up_to(last.index);  // the log has these entries
+  // The log has these entries. But a snapshot that is being installed may replace them.
+  if (log_.term_at(last.index) == last.term && !installing_) commit_up_to(last.index);
   if (last.index <= commit_index_) {
     const std::optional<Term> ours = log_.term_at(last.index);
     const bool differs = ours ? *ours != last.term : snapshot_.term < last.term;
