@@ -153,6 +153,7 @@ class Consensus {
   void on(Instant now, const Received<AppendEntriesInfo>& received);
   bool accept_leader(Instant now, Term leader_term, const Sender& leader);
   bool log_contains(LogPosition previous_entry) const;
+  bool contradicts_install(const AppendEntriesInfo& request) const;
   bool append_received(const Received<AppendEntriesInfo>& received);
   void report_committed_conflict(Term leader_term, const Sender& leader, LogIndex index);
   void truncate_from(LogIndex index);

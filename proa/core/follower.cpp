@@ -6,6 +6,20 @@
 #include "proa/core/request_check.hpp"
 
 namespace proa::core {
+namespace {
+
+/// Whether the request belongs to another log than the snapshot. Terms never fall along a log.
+bool contradicts(const AppendEntriesInfo& request, LogPosition snapshot) {
+  const EntriesSummary& entries = request.entries;
+  if (entries.entries.contains(snapshot.index))
+    return term_of(entries, snapshot.index) != snapshot.term;
+  const LogPosition last = entries.entries.empty()
+                               ? request.prev_log
+                               : LogPosition{entries.term_starts.back().term, entries.entries.last};
+  return last.index < snapshot.index && snapshot.term < last.term;
+}
+
+}  // namespace
 
 /// Handles AppendEntries (paper Figure 2, §5.3). The checks have the order of hashicorp/raft's
 /// appendEntries.
@@ -20,6 +34,7 @@ void Consensus::on(Instant now, const Received<AppendEntriesInfo>& received) {
   if (!accept_leader(now, request.term, request.leader)) return refuse(received);
   if (request.heartbeat) return acknowledge_heartbeat(received);
   if (!log_contains(request.prev_log)) return refuse(received, {.no_retry_backoff = true});
+  if (contradicts_install(request)) return refuse(received);
 
   const LogIndex last_log_before = last_index();
   const bool has_no_entries = last_log_before <= snapshot_.index;
@@ -74,17 +89,20 @@ bool Consensus::log_contains(LogPosition previous_entry) const {
          log_.term_at(previous_entry.index) == previous_entry.term;
 }
 
+/// The snapshot of an interrupted restore is not committed, so a later leader may lack it. The end
+/// of the install would drop the entries of that leader, and it must not count them.
+bool Consensus::contradicts_install(const AppendEntriesInfo& request) const {
+  if (!installing_) return false;
+  const LogPosition last = installing_->snapshot.last;
+  if (last.index <= request.prev_log.index) return log_.term_at(last.index) != last.term;
+  return contradicts(request, last);
+}
+
 /// Skips entries that the log already has, removes conflicting ones and appends the rest (paper
 /// §5.3). Returns false if the request would replace committed entries.
 bool Consensus::append_received(const Received<AppendEntriesInfo>& received) {
   const EntriesSummary& entries = received.message.entries;
-  const LogPosition last = entries.entries.empty()
-                               ? received.message.prev_log
-                               : LogPosition{entries.term_starts.back().term, entries.entries.last};
-  const bool is_another_log = last.index < snapshot_.index && snapshot_.term < last.term;
-  const bool differs_at_the_end = entries.entries.contains(snapshot_.index) &&
-                                  term_of(entries, snapshot_.index) != snapshot_.term;
-  if (is_another_log || differs_at_the_end) {
+  if (contradicts(received.message, snapshot_)) {
     report_committed_conflict(received.message.term, received.message.leader, snapshot_.index);
     return false;
   }
@@ -129,14 +147,9 @@ void Consensus::truncate_from(LogIndex index) {
 
 /// The commit index moves at most to the last entry that this request has verified. hashicorp/raft
 /// takes the last entry of the log; but after a delayed request the leader may not have that entry.
-/// A snapshot that is being installed is committed too: entries that contradict it are not.
 void Consensus::update_commit_index(const AppendEntriesInfo& request) {
   const IndexRange& entries = request.entries.entries;
-  LogIndex verified = entries.empty() ? request.prev_log.index : entries.last;
-  if (installing_) {
-    const LogPosition last = installing_->snapshot.last;
-    if (log_.term_at(last.index) != last.term) verified = std::min(verified, previous(last.index));
-  }
+  const LogIndex verified = entries.empty() ? request.prev_log.index : entries.last;
   commit_up_to(std::min(request.leader_commit, verified));
 }
 

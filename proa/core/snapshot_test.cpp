@@ -146,16 +146,48 @@ TEST(InstallSnapshot, DiscardsConflictingEntries) {
   EXPECT_EQ(server.view().last_log, (LogPosition{{3}, {5}}));
 }
 
-// Only a faulty leader sends all three. The snapshot would replace committed entries.
+// Only a faulty leader sends all of these. The snapshot would replace committed entries.
 TEST(InstallSnapshot, KeepsEntriesThatContradictItFromBeingCommitted) {
   Consensus server = test::server({.log = {1, 1, 2, 2, 2}, .term = {3}});
   server.take_effects();
   server.step(t0, install(b, {3}, meta({{3}, {4}})));
-  server.step(t0, received(append(b, {3}, {{2}, {5}}, {}, {5}), 2));
-  server.step(t0, install(b, {3}, meta({{2}, {5}}), 3));
+  server.step(t0, received(append(b, {3}, {{2}, {3}}, {}, {5}), 2));
+  server.step(t0, received(append(b, {3}, {{2}, {4}}, {}, {5}), 3));
+  server.step(t0, received(append(b, {3}, {{2}, {5}}, {}, {5}), 4));
+  server.step(t0, install(b, {3}, meta({{2}, {5}}), 5));
   EXPECT_EQ(server.view().commit_index, LogIndex{3});
   server.step(t0, SnapshotInstalled{.id = {1}});
   EXPECT_EQ(server.view().last_log, (LogPosition{{3}, {4}}));
+}
+
+// The snapshot is that of an interrupted restore, and the new leader lacks it.
+TEST(InstallSnapshot, RefusesEntriesThatItWouldDrop) {
+  for (const std::uint64_t end : {2U, 9U}) {
+    Consensus server = test::server({});
+    server.step(t0, install(b, {1}, meta({{1}, {end}})));
+    server.step(t0, received(append(c, {2}, {{1}, {1}}, {2, 2}), 2));
+    EXPECT_THAT(take_and_persist(server).send_now,
+                testing::ElementsAre(answer(AppendEntriesReply{.term = {2}, .last_log = {1}}, 2)));
+    server.step(t0, SnapshotInstalled{.id = {1}, .error = Error{}});
+    server.step(t0, received(append(c, {2}, {{1}, {1}}, {2, 2}), 3));
+    EXPECT_EQ(server.view().last_log, (LogPosition{{2}, {3}}));
+  }
+}
+
+TEST(InstallSnapshot, RefusesAVoteButNoPreVoteToACandidateThatLacksIt) {
+  Consensus server = test::server({});
+  server.step(t0, install(b, {1}, meta({{1}, {9}})));
+  const LogPosition before{{1}, {8}};
+  const auto ask = [&](auto request) {
+    server.step(late(), received(request, 2));
+    return take_and_persist(server, late()).send_now;
+  };
+  EXPECT_EQ(ask(RequestPreVoteRequest{.term = {2}, .candidate = candidate(c), .last_log = before}),
+            std::vector{answer(RequestPreVoteReply{.term = {2}, .granted = true}, 2)});
+  EXPECT_EQ(ask(RequestVoteRequest{.term = {2}, .candidate = candidate(c), .last_log = before}),
+            std::vector{answer(RequestVoteReply{.term = {2}}, 2)});
+  EXPECT_EQ(ask(RequestVoteRequest{.term = {3}, .candidate = candidate(c), .last_log = {{1}, {9}}}),
+            std::vector{answer(RequestVoteReply{.term = {3}, .granted = true}, 2)});
 }
 
 TEST(InstallSnapshot, ReplacesAnUncommittedConfiguration) {

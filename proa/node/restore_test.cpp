@@ -3,7 +3,9 @@
 #include <array>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "proa/base/random.hpp"
 #include "proa/node/bootstrap.hpp"
 #include "proa/node/detail/memory_servers_test.hpp"
 #include "proa/node/raft.hpp"
@@ -305,6 +307,33 @@ TEST_F(ABackup, ThatIsRestoredAgainReachesTheLeaderThatStoppedWithIt) {
   EXPECT_TRUE(all_hold("backupz"));
 }
 
+// The slow server would drop the entries of the third one at the end of its install.
+TEST_F(ABackup, ThatAFollowerStillInstallsLetsNoLeaderWithoutItCommit) {
+  found("abc");
+  write("x");
+  const std::string first = wait_for_leader();
+  const std::string slow = other_than(first);
+  stop(slow);
+  const std::string third = other_than(first);
+  nodes[slow].runtime.task_max[static_cast<std::size_t>(Lane::fsm)] = 40s;
+  start(slow);
+  ASSERT_TRUE(all_hold("x"));
+  stop(third);
+  restore(first, "backup").then([](const Result<void>&) {});
+  ASSERT_TRUE(run_until([&] { return !nodes[slow].snapshots->list()->empty(); }));
+  stop(first);
+  start(third);
+  run_for(5s);
+  ASSERT_EQ(nodes[slow].raft->status().snapshot, LogPosition{}) << "it still installs";
+  EXPECT_FALSE(await(nodes[third].raft->apply(SharedBytes::copy_of("dropped"))));
+
+  start(first);
+  run_for(120s);
+  const Result<void> again = await(restore(wait_for_leader(), "again"));
+  ASSERT_TRUE(again) << to_string(again.error());
+  EXPECT_TRUE(all_hold("again"));
+}
+
 TEST_F(ABackup, WithoutAStateOrWithTheLargestIndexIsRefused) {
   found("a");
   write("x");
@@ -314,6 +343,84 @@ TEST_F(ABackup, WithoutAStateOrWithTheLargestIndexIsRefused) {
   write("y");
   EXPECT_TRUE(all_hold("xy"));
 }
+
+/// Servers stop and start at random, also while they restore a backup.
+struct InterruptedRestore : ABackup, ::testing::WithParamInterface<std::uint64_t> {
+  bool one_in(std::uint64_t count) { return random.below(count) == 0; }
+  void run_up_to(Duration time) { run_for(time / (random.between(1, 100))); }
+  void restart(const std::string& name, Duration fsm_call_max) {
+    stop(name);
+    nodes[name].runtime.task_max[static_cast<std::size_t>(Lane::fsm)] = fsm_call_max;
+    start(name);
+  }
+  void interrupt_a_restore(const std::string& leader) {
+    const std::string backup = "backup" + std::to_string(++restores);
+    acknowledged.clear();
+    restore(leader, backup, {one_in(2) ? 0U : 1000U}).then([](const Result<void>&) {});
+    run_until([&] { return nodes[leader].fsm->text().starts_with(backup); }, 5s);
+    run_up_to(2s);
+    stop(leader);
+  }
+  void disturb(const std::string& name) {
+    Raft* raft = nodes[name].raft.get();
+    if (raft == nullptr) return restart(name, one_in(2) ? 0s : 5s);
+    if (raft->status().role == Role::leader && one_in(8)) return interrupt_a_restore(name);
+    if (one_in(4)) return stop(name);
+    if (one_in(2)) raft->snapshot().then([](const Result<SnapshotMeta>&) {});
+  }
+  void write_at_each_server(int round) {
+    for (auto& [name, node] : nodes) {
+      if (node.raft == nullptr) continue;
+      const std::string text = " " + name + std::to_string(round) + ".";
+      node.raft->apply(SharedBytes::copy_of(text))
+          .then([this, text, before = restores](const Result<Applied>& done) {
+            if (done && before == restores) acknowledged.push_back(text);
+          });
+    }
+  }
+
+  Random random{GetParam()};
+  int restores = 0;
+  std::vector<std::string> acknowledged;  ///< writes that began after the last restore had ended
+};
+
+TEST_P(InterruptedRestore, LosesNoLaterWriteAndCanBeRepeated) {
+  const std::string names = one_in(2) ? "abc" : "abcde";
+  const auto any_server = [&] { return std::string{names.at(random.below(names.size()))}; };
+  for (const char name : names)
+    if (one_in(2)) nodes[std::string{name}].config.trailing_logs = 0;
+  found(names);
+  write("x");
+  const std::string first = wait_for_leader();
+  for (const auto& [name, node] : nodes)
+    if (name != first && !one_in(4)) restart(name, 10s);
+  if (!one_in(4)) stop(other_than(first));
+  interrupt_a_restore(first);
+  for (int round = 0; round < 30; ++round) {
+    disturb(any_server());
+    write_at_each_server(round);
+    run_up_to(20s);
+  }
+  run_for(10s);
+  for (const auto& [name, node] : nodes)
+    restart(name, {});
+  run_for(10s);
+
+  const std::string leader = wait_for_leader();
+  ASSERT_TRUE(await(nodes[leader].raft->barrier()));
+  for (const std::string& text : acknowledged)
+    EXPECT_NE(nodes[leader].fsm->text().find(text), std::string::npos) << text;
+  run_for(10s);
+  for (const auto& [name, node] : nodes) {
+    if (node.raft->status().last_log != nodes[leader].raft->status().last_log) continue;
+    EXPECT_EQ(node.fsm->text(), nodes[leader].fsm->text()) << name << " follows " << leader;
+  }
+  const Result<void> again = await(restore(leader, "again"));
+  ASSERT_TRUE(again) << to_string(again.error());
+  EXPECT_TRUE(all_hold("again"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, InterruptedRestore, ::testing::Range<std::uint64_t>(0, 100));
 
 }  // namespace
 }  // namespace proa

@@ -53,6 +53,7 @@ struct NotingFsm final : Fsm {
 struct MemoryServers : ::testing::Test {
   struct Node {
     Config config = {};
+    testing::SimRuntimeOptions runtime = {};
     std::shared_ptr<MemoryLogStore> logs = std::make_shared<MemoryLogStore>();
     std::shared_ptr<MemoryStableStore> stable = std::make_shared<MemoryStableStore>();
     std::shared_ptr<SnapshotStore> snapshots = std::make_shared<MemorySnapshotStore>(2);
@@ -73,9 +74,9 @@ struct MemoryServers : ::testing::Test {
       configuration.servers.push_back({.id = {std::string{name}}, .address = {std::string{name}}});
     return configuration;
   }
-  std::shared_ptr<testing::SimRuntime> new_runtime() {
+  std::shared_ptr<testing::SimRuntime> new_runtime(const testing::SimRuntimeOptions& options = {}) {
     return runtimes.emplace_back(
-        std::make_shared<testing::SimRuntime>(scheduler, testing::SimRuntimeOptions{}, ++seeds));
+        std::make_shared<testing::SimRuntime>(scheduler, options, ++seeds));
   }
   Raft& start(const std::string& name) {
     Node& node = nodes[name];
@@ -83,7 +84,7 @@ struct MemoryServers : ::testing::Test {
     node.fsm = std::make_shared<NotingFsm>();
     auto raft =
         Raft::create(node.config, node.fsm, node.logs, node.stable, node.snapshots,
-                     std::make_shared<DirectTransport>(network, new_runtime(),
+                     std::make_shared<DirectTransport>(network, new_runtime(node.runtime),
                                                        DirectTransportOptions{.address = {name}}));
     EXPECT_TRUE(raft) << to_string(raft.error());
     node.raft = *std::move(raft);
