@@ -90,7 +90,7 @@ bool Consensus::log_contains(LogPosition previous_entry) const {
 }
 
 /// The snapshot of an interrupted restore is not committed, so a later leader may lack it. The end
-/// of the install would drop the entries of that leader, and it must not count them.
+/// of the install would drop the entries of that leader, so the leader must not count them.
 bool Consensus::contradicts_install(const AppendEntriesInfo& request) const {
   if (!installing_) return false;
   const LogPosition last = installing_->snapshot.last;

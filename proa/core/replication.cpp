@@ -22,8 +22,8 @@ std::string describe_loss(const ServerId& peer, LogIndex matched, LogIndex last_
       peer.value + " had acknowledged the log up to index " + to_string(matched) + ", but ";
   if (last_log == matched) {
     return begin +
-           "has another entry there: its disk was replaced by an older copy. The leader sends the "
-           "entries again";
+           "refuses the entries after it: its disk was replaced by an older copy, or it installs "
+           "the snapshot of an interrupted restore. The leader sends the entries again";
   }
   return begin + "its log now ends at " + to_string(last_log) +
          ": it lost its disk or part of it. The leader sends the entries again, but the server may "

@@ -26,8 +26,8 @@ void Consensus::on(Instant now, const Received<RequestVoteRequest>& received) {
     return reply(received, {.term = term(), .granted = hard_state_.voted_for(request.candidate)});
   }
   if (has_newer_log_than(request.last_log)) return refuse(received);
-  // The candidate could not send entries once the snapshot is installed. It still gets a pre-vote:
-  // its new term cancels a transfer whose leader is lost.
+  // This server would refuse the candidate's entries, see contradicts_install. A pre-vote is
+  // granted: the new term cancels a snapshot that is still being received.
   if (installing_ && request.last_log < installing_->snapshot.last) return refuse(received);
 
   grant_vote(now, request.candidate);  // durable before the reply is sent (paper Figure 2)

@@ -9,6 +9,7 @@
 #include "proa/node/bootstrap.hpp"
 #include "proa/node/detail/memory_servers_test.hpp"
 #include "proa/node/raft.hpp"
+#include "proa/node/recover.hpp"
 #include "proa/store/file_snapshot_store.hpp"
 #include "proa/store/memory_log_store.hpp"
 #include "proa/store/memory_snapshot_store.hpp"
@@ -334,6 +335,39 @@ TEST_F(ABackup, ThatAFollowerStillInstallsLetsNoLeaderWithoutItCommit) {
   EXPECT_TRUE(all_hold("again"));
 }
 
+// No two servers have the same state, so the leader can commit nothing.
+TEST_F(ABackup, ThatIsInterruptedTwiceCanBeRestoredAfterARecovery) {
+  found("abc");
+  const auto interrupt = [&](const std::string& backup) {
+    const std::string leader = wait_for_leader();
+    write("x");
+    restore(leader, backup).then([](const Result<void>&) {});
+    EXPECT_TRUE(run_until([&] { return !nodes[leader].snapshots->list()->empty(); }));
+    stop(leader);
+    return leader;
+  };
+  const std::string first = interrupt("first");
+  const std::string second = interrupt("second");
+  start(first);
+  wait_for_leader();
+  start(second);
+  run_for(5s);
+  const std::string last = wait_for_leader();
+  const Result<void> refused = await(restore(last, "third"));
+  ASSERT_FALSE(refused);
+  EXPECT_NE(refused.error().detail.find("recover"), std::string::npos) << refused.error().detail;
+
+  for (const auto& [name, node] : nodes)
+    stop(name);
+  TextFsm state;
+  ASSERT_TRUE(recover_cluster(nodes[last].config, state, nodes[last].stores(), voters(last)));
+  start(last);
+  write("x");
+  ASSERT_TRUE(await(restore(last, "third")));
+  write("y");
+  EXPECT_TRUE(all_hold("thirdy"));
+}
+
 TEST_F(ABackup, WithoutAStateOrWithTheLargestIndexIsRefused) {
   found("a");
   write("x");
@@ -407,7 +441,12 @@ TEST_P(InterruptedRestore, LosesNoLaterWriteAndCanBeRepeated) {
   run_for(10s);
 
   const std::string leader = wait_for_leader();
-  ASSERT_TRUE(await(nodes[leader].raft->barrier()));
+  if (!await(nodes[leader]
+                 .raft->barrier())) {  // see ThatIsInterruptedTwiceCanBeRestoredAfterARecovery
+    EXPECT_GT(restores, 1);
+    EXPECT_TRUE(acknowledged.empty());
+    return;
+  }
   for (const std::string& text : acknowledged)
     EXPECT_NE(nodes[leader].fsm->text().find(text), std::string::npos) << text;
   run_for(10s);
