@@ -67,7 +67,7 @@ Result<void> check(const InstallSnapshotRequest& request) {
     return contradiction("InstallSnapshot of term " + to_string(request.term) +
                          ": its snapshot ends at " + to_string(snapshot.last));
   }
-  if (snapshot.last.index == LogIndex{} || kIndexMax <= snapshot.last.index ||
+  if (snapshot.last.index == LogIndex{} || kSnapshotIndexMax <= snapshot.last.index ||
       snapshot.last.index < snapshot.configuration.index) {
     return contradiction("InstallSnapshot: a snapshot that ends at " + to_string(snapshot.last) +
                          " with a configuration of index " +

@@ -325,6 +325,7 @@ TEST(InstallSnapshot, ThatIsMalformedIsRefusedAndReported) {
   for (const SnapshotMeta& bad : {
            meta({}, {voters({a, b, c}), {}}),            // covers nothing
            meta({{1}, {UINT64_MAX}}),                    // out of range
+           meta({{1}, {INT64_MAX}}),                     // leaves no index for entries
            meta({{9}, {9}}),                             // of a later term than the leader's
            meta({{1}, {9}}, {voters({a, b, c}), {10}}),  // a configuration after its end
            meta({{1}, {9}}, {Configuration{}, {1}}),     // no servers

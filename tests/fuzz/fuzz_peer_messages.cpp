@@ -35,14 +35,19 @@ class Values {
   std::size_t below(std::size_t count) { return input_.get<std::uint8_t>() % count; }
   bool flag() { return below(2) == 1; }
 
-  /// Mostly near `usual`; sometimes near 0, or huge. Not just below 2^63: a server takes such an
-  /// index, but does not start again once its log has passed that limit.
+  /// Mostly near `usual`; sometimes near 0, or huge.
   std::uint64_t near(std::uint64_t usual) {
     constexpr std::uint64_t kHalf = std::uint64_t{1} << 63;
     const std::size_t byte = below(32);
     const std::uint64_t by = byte % 4;
-    return std::array{usual + by, usual - by - 1,       usual + by, usual + by + 4, usual - by - 5,
-                      by,         kHalf / (1 + by % 2), ~by}
+    return std::array{usual + by,
+                      usual - by - 1,
+                      usual + by,
+                      usual + by + 4,
+                      usual - by - 5,
+                      by,
+                      by < 2 ? kHalf / (1 + by) : kHalf + 1 - by,
+                      ~by}
         .at(byte / 4);
   }
   Term near(Term usual) { return {near(usual.value)}; }
