@@ -227,7 +227,8 @@ TEST(InstallSnapshot, DelaysApplyAndKeepsANewerCommitIndex) {
   server.take_effects();
   server.step(t0, install(b, {1}, meta({{1}, {4}})));
   server.take_effects();
-  server.step(t0, received(append(b, {1}, {{1}, {1}}, {1, 1, 1, 1, 1}, {5}), 2));
+  server.step(t0, received(append(b, {1}, {{1}, {1}}, {1, 1, 1}), 2));
+  server.step(t0, received(append(b, {1}, {{1}, {4}}, {1, 1}, {5}), 3));
   const Effects effects = take_and_persist(server);
   EXPECT_EQ(server.view().commit_index, LogIndex{5});
   EXPECT_FALSE(effects.apply);
