@@ -14,7 +14,7 @@ constexpr Term kTermMax{std::uint64_t{1} << 63};
 constexpr LogIndex kIndexMax{std::uint64_t{1} << 63};
 
 /// A leader's snapshot must end before this index, so that the entries after it stay below
-/// kIndexMax. A user's restore begins at half of kIndexMax at most.
+/// kIndexMax. The backup of a restore must end before half of kIndexMax.
 constexpr LogIndex kSnapshotIndexMax{kIndexMax.value / 4 * 3};
 
 /// Configuration changes that wait for an earlier one; one more fails with Errc::busy.

@@ -381,7 +381,7 @@ TEST_F(ABackup, WithoutAStateOrWithTheLargestIndexIsRefused) {
 /// Servers stop and start at random, also while they restore a backup.
 struct InterruptedRestore : ABackup, ::testing::WithParamInterface<std::uint64_t> {
   bool one_in(std::uint64_t count) { return random.below(count) == 0; }
-  void run_up_to(Duration time) { run_for(time / (random.between(1, 100))); }
+  void run_up_to(Duration time) { run_for(time / random.between(1, 100)); }
   void restart(const std::string& name, Duration fsm_call_max) {
     stop(name);
     nodes[name].runtime.task_max[static_cast<std::size_t>(Lane::fsm)] = fsm_call_max;
@@ -441,8 +441,7 @@ TEST_P(InterruptedRestore, LosesNoLaterWriteAndCanBeRepeated) {
   run_for(10s);
 
   const std::string leader = wait_for_leader();
-  if (!await(nodes[leader]
-                 .raft->barrier())) {  // see ThatIsInterruptedTwiceCanBeRestoredAfterARecovery
+  if (!await(nodes[leader].raft->barrier())) {  // no majority shares a state
     EXPECT_GT(restores, 1);
     EXPECT_TRUE(acknowledged.empty());
     return;
