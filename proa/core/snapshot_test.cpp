@@ -174,7 +174,7 @@ TEST(InstallSnapshot, RefusesEntriesThatItWouldDrop) {
   }
 }
 
-TEST(InstallSnapshot, RefusesAVoteButNoPreVoteToACandidateThatLacksIt) {
+TEST(InstallSnapshot, RefusesAVoteButNoPreVoteToACandidateWithAnOlderLog) {
   Consensus server = test::server({});
   server.step(t0, install(b, {1}, meta({{1}, {9}})));
   const LogPosition before{{1}, {8}};

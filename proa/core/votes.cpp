@@ -26,8 +26,7 @@ void Consensus::on(Instant now, const Received<RequestVoteRequest>& received) {
     return reply(received, {.term = term(), .granted = hard_state_.voted_for(request.candidate)});
   }
   if (has_newer_log_than(request.last_log)) return refuse(received);
-  // This server would refuse the candidate's entries, see contradicts_install. A pre-vote is
-  // granted: the new term cancels a snapshot that is still being received.
+  // A snapshot that is being installed counts as part of the log; see contradicts_install.
   if (installing_ && request.last_log < installing_->snapshot.last) return refuse(received);
 
   grant_vote(now, request.candidate);  // durable before the reply is sent (paper Figure 2)
@@ -35,7 +34,8 @@ void Consensus::on(Instant now, const Received<RequestVoteRequest>& received) {
 }
 
 /// Handles RequestPreVote (thesis §9.6): the same checks, but without any change of state. As in
-/// hashicorp/raft's requestPreVote, later refusals reply with the requested term.
+/// hashicorp/raft's requestPreVote, later refusals reply with the requested term. A snapshot that
+/// is being installed does not count: the candidate's new term cancels one whose leader is lost.
 void Consensus::on(Instant now, const Received<RequestPreVoteRequest>& received) {
   const RequestPreVoteRequest& request = received.message;
   if (is_unknown_candidate(request.candidate, request.last_log)) return refuse(received);
