@@ -84,6 +84,7 @@ void Applier::start_fsm_task() {
 void Applier::restore(std::shared_ptr<SnapshotStore> snapshots, const std::string& id,
                       LogIndex last, Fn<void(Result<void>)> done) {
   auto result = std::make_shared<Result<void>>();
+  const LogIndex before = std::exchange(replaced_up_to_, last);
   restoring_ =
       std::make_shared<Guarded<LongWork>>(LongWork{.kind = LongWork::Kind::restore_snapshot});
   between_calls({.on_lane =
@@ -95,10 +96,14 @@ void Applier::restore(std::shared_ptr<SnapshotStore> snapshots, const std::strin
                            });
                      },
                  .done =
-                     [this, result, last, done = std::move(done)](Duration took) mutable {
+                     [this, result, last, before, done = std::move(done)](Duration took) mutable {
                        restoring_.reset();
                        report_restore(*parts_->metrics, took);
-                       if (*result) restored(last);
+                       if (*result) {
+                         restored(last);
+                       } else {
+                         replaced_up_to_ = before;
+                       }
                        done(std::move(*result));
                      }});
 }

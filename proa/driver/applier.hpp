@@ -76,6 +76,8 @@ class Applier {
   /// The state machine has everything up to `applied` from a snapshot.
   void restored(LogIndex applied);
   LogIndex applied() const { return applied_; }
+  /// `last` of the newest call of restore that has not failed, also while it runs.
+  LogIndex replaced_up_to() const { return replaced_up_to_; }
   /// The state machine has everything up to here, or is running it.
   LogIndex started() const { return std::max(started_, applied_); }
   /// The last command or configuration applied, or the end of a snapshot restored after it.
@@ -97,6 +99,7 @@ class Applier {
   LogIndex started_ = {};
   LogIndex last_change_ = {};
   LogIndex until_ = {};
+  LogIndex replaced_up_to_ = {};
   std::deque<FsmTask> fsm_tasks_;
   std::shared_ptr<Guarded<LongWork>> restoring_;  ///< nullptr: no restore
   Duration work_time_ = {};

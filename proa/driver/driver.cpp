@@ -281,7 +281,7 @@ void Driver::carry_out(core::Effects& effects) {
   parts_.transport->flush();
 
   if (effects.apply) applier_.add(*effects.apply);
-  queries_.start_next(applier_.applied());  // before commands that they need not see
+  start_queries();  // before commands that they need not see
   if (core_.leads()) apply_next();
   writer_.start_next();
   if (effects.install) installer_.start(*effects.install, requests_.snapshot_of(*effects.install));
@@ -299,7 +299,7 @@ void Driver::carry_out(core::Effects& effects) {
     forwarders_->commands.send();
     forwarders_->calls.send(forwarders_->commands.leader(), view_.term);
   }
-  queries_.start_next(applier_.applied());
+  start_queries();
   for (const core::Incident& incident : effects.incidents)
     report(incident);
   for (const ProtocolEvent& event : effects.events)

@@ -31,6 +31,27 @@ void Driver::note_read() {
   if (core_.leads() && applier_.applied() < view_.last_log.index) writer_.reads().on_overlap();
 }
 
+void Driver::start_queries() {
+  Queries::All outdated = queries_.start_next(applier_.applied(), applier_.replaced_up_to());
+  if (outdated.empty()) return;
+  at_turn_end(
+      [this, outdated = std::move(outdated)]() mutable { read_again(std::move(outdated)); });
+}
+
+void Driver::read_again(Queries::All queries) {
+  for (std::shared_ptr<Query>& query : queries) {
+    if (!running()) {
+      query->refuse(shutdown_error(Outcome::not_executed));
+      continue;
+    }
+    Call call = ReadCall{.level = ReadLevel::linearizable, .query = std::move(query)};
+    take(call);
+  }
+  if (!running()) return;
+  callers_.request_reads();
+  request_turn();
+}
+
 void Driver::take(Call& call) {
   if (forwarders_ && forwarders_->calls.take(call)) return;
   std::visit(

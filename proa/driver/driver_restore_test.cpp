@@ -58,6 +58,58 @@ TEST_F(DriverRestore, RestoresTheStateMachineAndRestartsTheLogBehindTheSnapshot)
   EXPECT_EQ(metrics->last("proa.snapshot.bytes"), 300'000);
 }
 
+/// Two reads have their index. The second one waits behind the first until the restore has begun.
+struct ReadBehindARestore : DriverRestoreWithLanes {
+  ReadBehindARestore() {
+    become_leader();
+    runtime->block_lane_until(Lane::snapshot, scheduler.now() + 20ms);
+    restore();
+    settle();
+    runtime->block_lane_until(Lane::fsm, scheduler.now() + 30ms);
+    for (const char* name : {"first", "second"}) {
+      read(name);
+      confirm_leader();
+    }
+  }
+  void read(std::string name) {
+    const auto query = [this, name] { journal.add(name); };
+    Promise<void> promise{runtime};
+    promise.future().then([this, name](const Result<void>& result) {
+      answers.push_back(result ? name : to_string(result.error().code));
+    });
+    EXPECT_EQ(inbox->push(ReadCall{
+                  .query = std::make_shared<QueryOf<decltype(query)>>(query, std::move(promise))}),
+              Inbox::Pushed::wake_loop);
+    runtime->loop().post([this] { driver->take_calls(); });
+    settle();
+  }
+  void confirm_leader() {
+    while (!transport->peers["b"]->control.empty()) {
+      answer("b", Channel::control, AppendEntriesReply{.term = {2}, .success = true});
+      settle();
+    }
+  }
+};
+
+TEST_F(ReadBehindARestore, DoesNotRunBeforeAMajorityHasTheState) {
+  run_for(40ms);
+  confirm_leader();
+  ASSERT_EQ(listener->view.snapshot, (LogPosition{{2}, {51}}));
+  EXPECT_EQ(answered(), "first");
+  receive_append({}, {}, {3});
+  settle();
+  EXPECT_EQ(answered(), "leadership_lost? leadership_lost");
+  EXPECT_EQ(journal.take().find("second"), std::string::npos);
+}
+
+TEST_F(ReadBehindARestore, RunsIfTheStateMachineRefusesTheState) {
+  fsm->refuses_bytes = State::kBytes;
+  run_for(40ms);
+  confirm_leader();
+  ASSERT_EQ(listener->view.snapshot, LogPosition{});
+  EXPECT_EQ(answered(), "first corrupt second");
+}
+
 // The restart is a write of its own. Joined to the waiting append it would lose its place.
 TEST_F(DriverRestoreWithLanes, RestartsTheLogAfterTheWritesThatWait) {
   become_leader();

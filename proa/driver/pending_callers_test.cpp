@@ -42,7 +42,7 @@ struct PendingReads : PartsOfADriver {
   }
   std::string complete(core::ProposalId id) {
     callers.complete({.first = id});
-    queries.start_next({});
+    EXPECT_TRUE(queries.start_next({}, {}).empty());
     settle();
     return answered();
   }

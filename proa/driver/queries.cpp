@@ -6,13 +6,24 @@
 
 namespace proa::driver {
 
-void Queries::start_next(LogIndex applied) {
-  if (busy_) return;
+Queries::All Queries::start_next(LogIndex applied, LogIndex replaced_up_to) {
+  All outdated;
+  if (busy_) return outdated;
   make_ready(applied);
-  if (ready_.empty()) return;
-  const auto end = ready_.begin() + static_cast<std::ptrdiff_t>(std::min(ready_.size(), kBatchMax));
-  running_.assign(std::move_iterator{ready_.begin()}, std::move_iterator{end});
-  ready_.erase(ready_.begin(), end);
+  running_.reserve(std::min(ready_.size(), kBatchMax));
+  for (; !ready_.empty() && running_.size() < kBatchMax; ready_.pop_front()) {
+    Ready& next = ready_.front();
+    if (next.index != LogIndex{} && next.index < replaced_up_to) {
+      outdated.push_back(std::move(next.query));
+    } else {
+      running_.push_back(std::move(next));
+    }
+  }
+  if (!running_.empty()) start_batch();
+  return outdated;
+}
+
+void Queries::start_batch() {
   busy_ = true;
   fsm_lane_.post_short(lane_task(
       runtime_,
@@ -21,7 +32,7 @@ void Queries::start_next(LogIndex applied) {
         const Duration limit = std::max(kBatchTime, begun - posted);
         Ran ran;
         while (ran.queries < batch.size() && ran.took < limit) {
-          batch[ran.queries++]->run();
+          batch[ran.queries++].query->run();
           ran.took = runtime->now() - begun;
         }
         return ran;
@@ -31,9 +42,10 @@ void Queries::start_next(LogIndex applied) {
 
 void Queries::make_ready(LogIndex applied) {
   while (!waiting_.empty() && waiting_.begin()->first <= applied) {
-    All& queries = waiting_.begin()->second;
+    auto& [index, queries] = *waiting_.begin();
     waiting_count_ -= queries.size();
-    std::ranges::move(queries, std::back_inserter(ready_));
+    for (std::shared_ptr<Query>& query : queries)
+      ready_.push_back({.index = index, .query = std::move(query)});
     waiting_.erase(waiting_.begin());
   }
 }
@@ -44,9 +56,9 @@ void Queries::finished(Ran ran) {
   for (; running_.size() > ran.queries; running_.pop_back())
     ready_.push_front(std::move(running_.back()));
   busy_ = false;
-  turn_.at_turn_end([done = take_running()] {
-    for (const std::shared_ptr<Query>& query : done)
-      query->complete();
+  turn_.at_turn_end([done = std::exchange(running_, {})] {
+    for (const Ready& one : done)
+      one.query->complete();
   });
   refuse_if_stopped();
 }
@@ -60,9 +72,16 @@ void Queries::stop(Error why) {
 void Queries::refuse_if_stopped() {
   if (!stopped_ || ready_.empty()) return;
   turn_.at_turn_end([refused = std::exchange(ready_, {}), why = *stopped_] {
-    for (const std::shared_ptr<Query>& query : refused)
-      query->refuse(why);
+    for (const Ready& one : refused)
+      one.query->refuse(why);
   });
+}
+
+Queries::All Queries::take_running() {
+  All all;
+  for (Ready& one : std::exchange(running_, {}))
+    all.push_back(std::move(one.query));
+  return all;
 }
 
 Queries::All Queries::take_after(LogIndex applied) {

@@ -28,27 +28,34 @@ class Queries {
 
   std::size_t open() const { return waiting_count_ + ready_.size() + running_.size(); }
   std::size_t running() const { return running_.size(); }
-  /// Adds a query that needs everything up to `index`.
+  /// Adds a query that needs everything up to `index`. 0: it takes any state.
   void add(LogIndex index, std::shared_ptr<Query> query) {
     waiting_[index].push_back(std::move(query));
     ++waiting_count_;
   }
   /// Starts the next batch if queries are ready and none are running. The batch may run inline.
-  void start_next(LogIndex applied);
+  /// Returns those whose index is before `replaced_up_to`, the end of a restored snapshot. They
+  /// need a new index: if a user has restored that snapshot, a majority may never get it.
+  [[nodiscard]] All start_next(LogIndex applied, LogIndex replaced_up_to);
   /// Refuses those that are not running, and later those that the running batch leaves.
   void stop(Error why);
   /// Takes those that need a greater index.
   All take_after(LogIndex applied);
   /// Takes the callers of a running batch. The queries themselves run on.
-  All take_running() { return std::exchange(running_, {}); }
+  All take_running();
   Duration take_work_time() { return std::exchange(work_time_, {}); }  ///< since the last call
 
  private:
+  struct Ready {
+    LogIndex index = {};
+    std::shared_ptr<Query> query = {};
+  };
   struct Ran {
     std::size_t queries = 0;
     Duration took = {};
   };
   void make_ready(LogIndex applied);
+  void start_batch();
   void finished(Ran ran);
   void refuse_if_stopped();
 
@@ -57,8 +64,8 @@ class Queries {
   Turn& turn_;
   std::map<LogIndex, All> waiting_;  ///< by the index that they need
   std::size_t waiting_count_ = 0;
-  std::deque<std::shared_ptr<Query>> ready_;  ///< their index is applied; oldest first
-  All running_;
+  std::deque<Ready> ready_;  ///< their index is applied; oldest first
+  std::vector<Ready> running_;
   bool busy_ = false;
   std::optional<Error> stopped_;
   Duration work_time_ = {};

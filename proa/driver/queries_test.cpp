@@ -21,7 +21,7 @@ struct SlowQueries : PartsOfADriver {
     }
   }
   std::string run_batch() {
-    queries.start_next({1});
+    EXPECT_TRUE(queries.start_next({1}, {}).empty());
     while (scheduler.run_next()) {
     }
     turn.end();
@@ -54,6 +54,18 @@ TEST_F(SlowQueries, AreTakenBackOnlyIfTheyNeedMoreThanIsApplied) {
   EXPECT_EQ(queries.open(), 3U);
   callers.refuse(later, {});
   queries.stop({});
+}
+
+TEST_F(SlowQueries, AreGivenBackIfARestoredSnapshotEndsAfterTheirIndex) {
+  add(4);
+  EXPECT_EQ(run_batch(), "0 1 2");
+  for (const LogIndex needed : {LogIndex{}, LogIndex{8}, LogIndex{9}})
+    add(1, needed);
+  const Queries::All outdated = queries.start_next({9}, {9});
+  EXPECT_EQ(outdated.size(), 2U);
+  EXPECT_EQ(queries.running(), 2U);
+  callers.refuse(outdated, {});
+  EXPECT_EQ(run_batch(), "0 0");
 }
 
 }  // namespace

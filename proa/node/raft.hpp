@@ -105,8 +105,8 @@ class Raft {
   }
   /// Completes once this server has applied everything that a linearizable read must see, with the
   /// last such index, which a majority has confirmed (thesis §6.4). For state machines that any
-  /// thread may read. Errors: not_leader, leadership_lost, busy, io_error (the disk of this server
-  /// hangs), shutdown.
+  /// thread may read; ask again if Fsm::restore has run between the call and the read. Errors:
+  /// not_leader, leadership_lost, busy, io_error (the disk of this server hangs), shutdown.
   Future<LogIndex> read_index();
   /// As read_index, for a read that your program has sent from `follower` to this server. `term`
   /// must be the Status::term that the follower had after the read began, while it ran as the only
