@@ -146,6 +146,7 @@ Result<std::int64_t> Store::restore_at(ByteSource& source, UnixTime time_max) {
     std::swap(state, old);
     state.table.add_expired(old.table.expired());
     state.applied = old.applied;
+    state.restores = old.restores + 1;
     update_figures(state);
   });
   return stored.milliseconds_back;  // frees the old table outside the lock
@@ -183,7 +184,8 @@ void Store::update_figures(const State& state) {
                .bytes = table.bytes(),
                .next_deadline = table.next_deadline(),
                .log_time = state.log_time(),
-               .applied = state.applied};
+               .applied = state.applied,
+               .restores = state.restores};
   });
 }
 
@@ -204,6 +206,8 @@ std::optional<WallTime> Store::next_deadline() const {
 UnixTime Store::log_time() const { return figures_.copy().log_time; }
 
 Store::AppliedCounts Store::applied_counts() const { return figures_.copy().applied; }
+
+std::uint64_t Store::restores() const { return figures_.copy().restores; }
 
 std::optional<Error> Store::failure() const {
   return state_.with([](const State& state) { return state.failure; });

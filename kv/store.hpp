@@ -45,6 +45,7 @@ class Store final : public Fsm {
     /// much.
     std::optional<Reply> answer(const Query& query, WallTime now, std::size_t work_max = kWorkMax);
     std::size_t work() const { return work_; }  ///< of all answers so far, see work_max_of
+    std::uint64_t restores() const { return state_.restores; }  ///< as Store::restores
     /// Makes the answers to several queries faster. Call it before the answer to each `position`:
     /// it prefetches a group of them at the first position of that group.
     template <class Request, class QueryOf = std::identity>
@@ -117,6 +118,7 @@ class Store final : public Fsm {
   /// UnixTime{} before the first command of encoding version 2.
   UnixTime log_time() const;
   AppliedCounts applied_counts() const;  ///< since the start
+  std::uint64_t restores() const;        ///< how often a snapshot has replaced the state
 
   std::optional<Error> failure() const;
 
@@ -127,6 +129,7 @@ class Store final : public Fsm {
     std::optional<Error> failure = {};
     AppliedCounts applied = {};
     mutable std::uint64_t answers = 0;  ///< given; each gets another random key
+    std::uint64_t restores = 0;
 
     UnixTime log_time() const { return time.value_or(UnixTime{}); }
   };
@@ -138,6 +141,7 @@ class Store final : public Fsm {
     UnixTime next_deadline = {};
     UnixTime log_time = {};
     AppliedCounts applied = {};
+    std::uint64_t restores = 0;
   };
   static Reply apply_one(State& state, const Committed& entry, Result<Command>& command);
   void update_figures(const State& state);

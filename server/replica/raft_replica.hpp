@@ -64,6 +64,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
     std::optional<WallTime> time = {};  ///< of the leader, once the reads wait for an ExpireCommand
     std::optional<Term> term = {};      ///< of the leader, if the log has no entry of it yet
     std::size_t copied_bytes = 0;       ///< see Answers
+    std::uint64_t restores = 0;         ///< of the store, before the read index was asked for
   };
   explicit RaftReplica(RaftReplicaParts parts) : parts_(std::move(parts)) {}
   void start();
@@ -90,7 +91,8 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void request_read_index(ReadIndexBatcher::Done done);
   void await_as_leader(Future<LogIndex> index, ReadIndexBatcher::Done done);
   void on_forwarded_read(const SharedBytes& body, CallRespond respond);
-  void answer_forwarded(LogIndex index, ForwardedRead read, CallRespond respond);
+  void answer_forwarded(LogIndex index, std::uint64_t restores, ForwardedRead read,
+                        CallRespond respond);
 
   RaftReplicaParts parts_;
   Status status_ = {};  ///< as of the last event of the node

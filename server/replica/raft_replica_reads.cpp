@@ -39,6 +39,7 @@ void RaftReplica::read(std::vector<Read> batch) {
 }
 
 void RaftReplica::try_read(PendingReads reads) {
+  reads.restores = parts_.store->restores();
   if (leads()) return read_on_leader(std::move(reads));
   if (leader_->leader()) return read_through_leader(std::move(reads));
   retry_read(std::move(reads), not_leader());
@@ -85,6 +86,8 @@ void RaftReplica::read_once_applied(LogIndex index, WallTime now, PendingReads r
       });
 }
 
+/// A read index says nothing of a snapshot that is restored later. That of `proa restore` may never
+/// reach a majority.
 void RaftReplica::answer_from_store(PendingReads reads, WallTime now) {
   // The log has reached the time of the first attempt. By a later time further keys may have
   // expired, and so on without end. Both times lie between the request and its reply.
@@ -94,17 +97,23 @@ void RaftReplica::answer_from_store(PendingReads reads, WallTime now) {
     work_max += kv::work_max_of(read.query);
   struct Step {
     PendingReads reads;
-    Answers answers = {};
+    std::optional<Answers> answers = {};  ///< nothing: the state was replaced
   };
   const auto step = std::make_shared<Step>(Step{.reads = std::move(reads)});
   auto read = [step, now](kv::Store::Reader& reader) {
+    if (reader.restores() != step->reads.restores) return;
     step->answers = answer_some(reader, step->reads.batch, now, step->reads.copied_bytes);
   };
   auto done = [weak = weak_from_this(), step, now](const Result<void>& ran) {
     if (!ran) return fail_all(step->reads.batch, ran.error());
     const auto self = weak.lock();
     if (self == nullptr) return fail_all(step->reads.batch, stopped_error());
-    self->pass_on(std::move(step->answers), std::move(step->reads), now);
+    if (!step->answers) {
+      return self->retry_read(
+          std::move(step->reads),
+          refusal(Errc::busy, "a snapshot has replaced the data during the read; try again"));
+    }
+    self->pass_on(*std::move(step->answers), std::move(step->reads), now);
   };
   store_reads_->add({.work_max = work_max, .read = std::move(read), .done = std::move(done)});
 }
@@ -186,6 +195,7 @@ void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond
   ServerId follower = std::move(read->follower);
   const Term term = read->term;
   ReadIndexBatcher::Done done = [weak = weak_from_this(), read = std::move(*read),
+                                 restores = parts_.store->restores(),
                                  respond = std::move(respond)](Result<LogIndex> index) mutable {
     if (!index) return respond(fail(std::move(index).error()));
     const auto self = weak.lock();
@@ -194,7 +204,7 @@ void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond
       return respond(fail(other_data_error("it has applied index " + to_string(read.applied) +
                                            " of " + to_string(*index))));
     }
-    self->answer_forwarded(*index, std::move(read), std::move(respond));
+    self->answer_forwarded(*index, restores, std::move(read), std::move(respond));
   };
   // Raft decides whether the follower's term suffices. If it will not, sharing a round is cheaper.
   const Configuration& members = status_.latest_configuration.configuration;
@@ -205,7 +215,8 @@ void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond
 
 // A follower learns only from the next AppendEntries that its last entries are committed. The
 // leader sends the replies along, so that the follower need not wait for that.
-void RaftReplica::answer_forwarded(LogIndex index, ForwardedRead read, CallRespond respond) {
+void RaftReplica::answer_forwarded(LogIndex index, std::uint64_t restores, ForwardedRead read,
+                                   CallRespond respond) {
   const WallTime now = parts_.runtime->wall_clock();
   const auto answer =
       std::make_shared<ForwardedAnswer>(ForwardedAnswer{.index = index, .now = now});
@@ -213,8 +224,9 @@ void RaftReplica::answer_forwarded(LogIndex index, ForwardedRead read, CallRespo
   std::size_t work_max = 0;
   for (const kv::Query& query : read.queries)
     work_max += kv::work_max_of(query);
-  auto answer_them = [answer, now, queries = std::move(read.queries)](kv::Store::Reader& reader) {
-    answer->replies = answer_all(reader, queries, now);
+  auto answer_them = [answer, now, restores,
+                      queries = std::move(read.queries)](kv::Store::Reader& reader) {
+    if (reader.restores() == restores) answer->replies = answer_all(reader, queries, now);
   };
   auto done = [weak = weak_from_this(), answer,
                respond = std::move(respond)](const Result<void>& ran) mutable {

@@ -58,6 +58,22 @@ class RedisCluster : public ::testing::Test {
     return answer;
   }
 
+  OpenSnapshot take_backup() {
+    Raft& raft = *cluster.raft(leader());
+    OpenSnapshot backup;
+    raft.snapshot().then([&](const Result<SnapshotMeta>&) {
+      raft.open_snapshot().then([&](Result<OpenSnapshot> got) { backup = std::move(got).value(); });
+    });
+    EXPECT_TRUE(cluster.run_for(1s));
+    return backup;
+  }
+  void restore(OpenSnapshot backup) {
+    cluster.invariants().restore_asked(leader());
+    cluster.raft(leader())
+        ->restore(backup.meta, std::move(backup.state))
+        .then([](const Result<void>&) {});
+  }
+
   SimCluster cluster{options(7)};
   SimClient client{cluster.scheduler(), cluster.streams(), "client", 11};
 };
@@ -186,13 +202,8 @@ TEST_F(RedisCluster, AcknowledgedWritesSurviveACrashOfTheLeader) {
 // The snapshot has the index of the next leader's first entry.
 TEST_F(RedisCluster, AServerWithTheStateOfALostRestoreAnswersNoRead) {
   const std::size_t first = leader();
-  Raft& raft = *cluster.raft(first);
-  OpenSnapshot backup;
   EXPECT_EQ(ask(first, {"SET", "k", "old"}), kOk);
-  raft.snapshot().then([&](const Result<SnapshotMeta>&) {
-    raft.open_snapshot().then([&](Result<OpenSnapshot> got) { backup = std::move(got).value(); });
-  });
-  ASSERT_TRUE(cluster.run_for(1s));
+  OpenSnapshot backup = take_backup();
   EXPECT_EQ(ask(first, {"SET", "k", "new"}), kOk);
   ASSERT_TRUE(cluster.run_for(1s));
   cluster.on_restore([&](std::size_t, LogIndex) {
@@ -200,8 +211,7 @@ TEST_F(RedisCluster, AServerWithTheStateOfALostRestoreAnswersNoRead) {
       cluster.cut(first, other, testing::CutMode::drop);
     return true;
   });
-  cluster.invariants().restore_asked(first);
-  raft.restore(backup.meta, std::move(backup.state)).then([](const Result<void>&) {});
+  restore(std::move(backup));
   const auto go_on = [&] {  // the cluster's own steps end when a restore is lost
     const Instant until = cluster.scheduler().now() + 20s;
     while (cluster.scheduler().now() < until && cluster.scheduler().run_next()) {
@@ -216,6 +226,40 @@ TEST_F(RedisCluster, AServerWithTheStateOfALostRestoreAnswersNoRead) {
              [&](const std::optional<ClientReply>& reply) { answer = reply.value().text; });
   go_on();
   EXPECT_THAT(answer, ::testing::HasSubstr("has other data than the leader"));
+}
+
+// Both reads have their index before the restore. The slow ones before them let it overtake them.
+TEST_F(RedisCluster, NoReadShowsABackupBeforeAMajorityHasIt) {
+  ASSERT_EQ(ask(leader(), {"SET", "old", "v"}), kOk);
+  OpenSnapshot backup = take_backup();
+  ASSERT_EQ(ask(leader(), {"FLUSHALL"}), kOk);
+  const Instant begun = cluster.scheduler().now();
+  // The leader answers for a follower that lags.
+  cluster.runtime(follower())->block_lane_until(Lane::fsm, begun + 500ms);
+  ASSERT_EQ(ask(leader(), {"SET", "k", std::string(599, 'x')}), kOk);
+  cluster.runtime(leader())->block_lane_until(Lane::snapshot, begun + 100ms);
+  for (const std::size_t server : {follower(), other_follower()})
+    cluster.runtime(server)->block_lane_until(Lane::snapshot, begun + 1s);
+  restore(std::move(backup));
+  ASSERT_TRUE(cluster.run_for(20ms));
+  cluster.runtime(leader())->block_lane_until(Lane::fsm, begun + 200ms);
+
+  std::vector<SimClient::Arguments> pipeline(10, {"LCS", "k", "k", "LEN"});
+  pipeline.push_back({"KEYS", "*"});
+  ClientReply at_leader;
+  client.ask_all(cluster.client_address(leader()), pipeline, 20s,
+                 [&](std::optional<ClientReply> reply) { at_leader = reply.value(); });
+  ASSERT_TRUE(cluster.run_for(20ms));
+  ClientReply at_follower;
+  SimClient second{cluster.scheduler(), cluster.streams(), "second", 12};
+  second.ask(cluster.client_address(follower()), {"KEYS", "*"}, 20s,
+             [&](std::optional<ClientReply> reply) { at_follower = reply.value(); });
+
+  ASSERT_TRUE(cluster.run_for(800ms));
+  EXPECT_EQ(at_leader.text, "599");
+  EXPECT_EQ(at_follower.elements, std::vector{bulk("k")});
+  ASSERT_TRUE(cluster.run_for(1s));
+  EXPECT_EQ(at_leader.elements, std::vector{bulk("old")});
 }
 
 /// Only the first server begins elections, so the others never forget it as their leader.
