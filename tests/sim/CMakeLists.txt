@@ -13,6 +13,11 @@ foreach(target sim_campaign coverage_tally_test)
     PRIVATE PROA_COVERAGE="${CMAKE_CURRENT_SOURCE_DIR}/coverage.txt")
 endforeach()
 
+proa_test(oracle
+  LAYER   11
+  DEPS    testing
+  SOURCES oracle.cpp oracle_test.cpp)
+
 proa_test(snapshot_sim
   LAYER   11
   DEPS    testing

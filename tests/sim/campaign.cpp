@@ -27,14 +27,17 @@ class Campaign {
         restorer_(cluster(), oracle_, run_.nemesis(), plan_.restores, run_.extra_choices()),
         reloader_(cluster(), plan_.cluster.config, apart("reloader")),
         restarter_(
-            cluster(), run_.clients(), [this] { return restorer_.open_futures() == 0; },
+            cluster(), run_.clients(),
+            [this] { return plan_.restores.are_interrupted || restorer_.open_futures() == 0; },
             apart("restarter")),
         fsm_choices_(apart("state machines")) {
+    if (plan_.restores.are_interrupted) cluster().invariants().allow_lost_restores();
     run_.add(restorer_);
     if (plan_.reloads) run_.add(reloader_);
     if (plan_.restarts) run_.add(restarter_);
     cluster().on_restore([this](std::size_t server, LogIndex last) {
-      const bool may = restarter_.open_futures() == 0 && restorer_.may_take_effect(server, last);
+      const bool is_in_time = plan_.restores.are_interrupted || restarter_.open_futures() == 0;
+      const bool may = is_in_time && restorer_.may_take_effect(server, last);
       cluster().tell(testing::Happening::user, server, may ? "restores" : "must not restore");
       return may;
     });
@@ -83,13 +86,15 @@ class Campaign {
   }
 
   /// A cluster that needs each of its voters makes no progress most of the time if one of them is
-  /// down, hangs or is cut off. So with faults a fiftieth of the wanted writes is enough.
+  /// down, hangs or is cut off. So with faults a fiftieth of the wanted writes is enough. After
+  /// interrupted restores it may make none.
   testing::FaultPhase fault_phase() const {
     constexpr std::uint64_t kPart = 50;
+    const std::uint64_t required = (plan_.writes_at_least + kPart - 1) / kPart;
     return {.at_least = plan_.at_least,
             .at_most = plan_.at_most,
             .commands_wanted = plan_.writes_at_least,
-            .commands_required = (plan_.writes_at_least + kPart - 1) / kPart,
+            .commands_required = plan_.restores.are_interrupted ? 0 : required,
             .needs_more = [this] { return is_quiet() && run_.elapsed() < plan_.quiet_at_most; }};
   }
   /// Something that a campaign must see has not happened yet.

@@ -46,75 +46,114 @@ Oracle::Oracle(std::function<void(std::string)> violated)
 
 void Oracle::acknowledged(AttemptId attempt, LogIndex index, const Appended& answer) {
   if (!CommandChecker::acknowledged(attempt, index, answer.count)) return;
-  if (states_[index.value].appended == answer) return;
+  if (steps_.at(index).after == answer) return;
   violated_("acknowledged: the answer to " + text_of(attempt) + " is not the state after it");
 }
 
-void Oracle::applied(AttemptId attempt, LogIndex index, const Appended& state) {
-  if (states_.size() <= index.value) states_.resize(index.value + 1);
-  State& known = states_[index.value];
-  if (known.attempt.value != 0) {
-    if (known.appended == state && known.attempt.value == attempt.value) return;
+void Oracle::applied(AttemptId attempt, LogIndex index, const Appended& before,
+                     const Appended& after) {
+  if (const auto found = steps_.find(index); found != steps_.end()) {
+    const Step& known = found->second;
+    const bool is_same_command = known.before && known.attempt.value == attempt.value;
+    if (is_same_command && known.after == after) return;
     return violated_("replicas differ: at " + to_string(index) + " one server applied " +
-                     text_of(known.attempt) + ", another one " + text_of(attempt) +
-                     (known.attempt.value == attempt.value ? " to another state" : ""));
+                     (known.before ? text_of(known.attempt) : "a restore") + ", another one " +
+                     text_of(attempt) + (is_same_command ? " to another state" : ""));
   }
-  known = {.attempt = attempt, .appended = state};
-  add(state);
   if (attempt.value == 0 || attempt.value > attempts()) {
     return violated_("a command that no client sent is applied at " + to_string(index));
   }
+  add_if_restore(before);
+  add(index, {.attempt = attempt, .before = before, .after = after});
   CommandChecker::applied(attempt, index);
 }
 
 void Oracle::has_read(std::uint64_t known_before, const Appended& state) {
   CommandChecker::has_read(known_before, state.count);
-  if (exists(state)) return;
+  add_if_restore(state);
+  if (chains_.contains(state.chain)) return;
   violated_("linearizable reads: a read returned a state of " + std::to_string(state.count) +
             " commands that no server was in");
 }
 
 void Oracle::restored(LogIndex last, const Appended& state) {
-  if (last == LogIndex{} && is_by_user(state)) return;
-  if (last.value < states_.size() && states_[last.value].appended == state) return;
+  if (Restore* restore = restore_of(state); restore != nullptr && last == LogIndex{}) {
+    restore->is_restored = true;
+    if (!restore->is_refused) return;
+    return violated_("not executed: a server restores the state of a restore that failed");
+  }
+  if (const auto step = steps_.find(last); step != steps_.end() && step->second.after == state)
+    return;
   violated_("replicas differ: a snapshot up to " + to_string(last) +
             " holds another state than the servers had there");
 }
 
-bool Oracle::exists(const Appended& state) const {
-  return state.count < chains_.size() && chains_[state.count] == state.chain;
-}
-
-void Oracle::add(const Appended& state) {
-  if (chains_.size() <= state.count) chains_.resize(state.count + 1);
-  chains_[state.count] = state.chain;
-}
-
 Appended Oracle::new_restore() {
-  const std::uint64_t newest =
-      restores_.empty() ? chains_.size() : std::max(chains_.size(), restores_.rbegin()->first);
-  const Appended state{.count = newest + kStatesApart, .chain = newest * kRestoredChain + 1};
-  restores_.emplace(state.count, Restored{.chain = state.chain});
+  count_max_ += kStatesApart;
+  const Appended state{.count = count_max_, .chain = count_max_ * kRestoredChain + 1};
+  restores_.emplace(state.count, Restore{.chain = state.chain});
   return state;
+}
+
+void Oracle::restore_stored(const Appended& state, LogIndex last) {
+  Restore& restore = restores_.at(state.count);
+  restore.index = last;
+  restore.newest_attempt = {attempts()};
+  restored_up_to_ = std::max(restored_up_to_, last);
+  replaced_up_to(restored_up_to_);
+}
+
+void Oracle::restore_acknowledged(const Appended& state) {
+  knows(state.count);
+  add_if_restore(state);
 }
 
 void Oracle::restore_failed(const Appended& state, const Error& error) {
   if (error.outcome == Outcome::unknown) return;
-  restores_.at(state.count).refused = true;
-  if (!exists(state)) return;
+  Restore& restore = restores_.at(state.count);
+  restore.is_refused = true;
+  if (!restore.is_restored) return;
   violated_("not executed: a restore failed with " + to_string(error) +
             ", but servers restored its state");
 }
 
-/// The state came from a user's restore, and no command is applied to it yet.
-bool Oracle::is_by_user(const Appended& state) {
+Oracle::Restore* Oracle::restore_of(const Appended& state) {
   const auto found = restores_.find(state.count);
-  if (found == restores_.end() || found->second.chain != state.chain) return false;
-  if (found->second.refused) {
-    violated_("not executed: a server restores the state of a restore that failed");
+  return found != restores_.end() && found->second.chain == state.chain ? &found->second : nullptr;
+}
+
+void Oracle::add_if_restore(const Appended& state) {
+  const Restore* restore = restore_of(state);
+  if (restore == nullptr || !is_in_doubt(state)) return;
+  add(restore->index, {.attempt = restore->newest_attempt, .after = state});
+}
+
+void Oracle::add(LogIndex index, const Step& step) {
+  const auto [added, is_new] = steps_.emplace(index, step);
+  if (!is_new) {
+    return violated_("replicas differ: at " + to_string(index) +
+                     " one server has a restored state, and another one something else");
   }
-  add(state);
-  return true;
+  chains_.insert(step.after.chain);
+  count_max_ = std::max(count_max_, step.after.count);
+  check_follows(*std::prev(added), *added);
+  // A slow server may apply commands that the leader of a restore skipped.
+  if (std::next(added) != steps_.end()) check_follows(*added, *std::next(added));
+}
+
+void Oracle::check_follows(const Steps::value_type& earlier, const Steps::value_type& later) {
+  const auto& [first_index, first] = earlier;
+  const auto& [second_index, second] = later;
+  if (second.before) {
+    if (*second.before == first.after) return;
+    return violated_("replicas differ: " + text_of(second.attempt) + " is applied at " +
+                     to_string(second_index) + " to another state than the one after " +
+                     to_string(first_index));
+  }
+  if (first.attempt.value <= second.attempt.value && first.after.count < second.after.count) return;
+  violated_("lost: the restore at " + to_string(second_index) + " replaces the " +
+            (first.before ? text_of(first.attempt) : "restore") + " at " + to_string(first_index) +
+            ", which was sent after that restore was stored");
 }
 
 AppendFsm::AppendFsm(Oracle& oracle, std::size_t ballast_bytes, Storage* storage)
@@ -138,10 +177,11 @@ void AppendFsm::apply(std::span<const Committed> batch, Responses& responses) {
   for (std::size_t position = 0; position < batch.size(); ++position) {
     const Committed& entry = batch[position];
     const AttemptId attempt = attempt_of(entry.command);
+    const Appended before = state_;
     ++state_.count;
     state_.chain = (state_.chain ^ attempt.value) * 0x9E3779B97F4A7C15U + entry.index.value;
     last_applied_ = entry.index;
-    oracle_.applied(attempt, entry.index, state_);
+    oracle_.applied(attempt, entry.index, before, state_);
     if (responses.wanted(position)) responses.set(position, state_);
   }
   changed(last_applied_);

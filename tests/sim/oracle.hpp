@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
 #include "proa/port/fsm.hpp"
@@ -23,16 +25,16 @@ struct Appended {
   friend bool operator==(const Appended&, const Appended&) = default;
 };
 
-/// Checks commands, and also the states of the state machines: on all servers the state after a log
-/// index is the same, clients are answered with it, and reads return one that existed. Threads:
-/// one.
+/// Checks commands, and also the states of the state machines. Commands and restores form one
+/// sequence on all servers, clients are answered with its states, and reads return one of them. A
+/// restore belongs to the sequence once it is acknowledged, a read returns its state, or a command
+/// is applied to it. Threads: one.
 class Oracle : public testing::CommandChecker {
  public:
   explicit Oracle(std::function<void(std::string)> violated);
 
   void acknowledged(AttemptId attempt, LogIndex index, const Appended& answer);
-  /// A state machine has applied a command, and is then in this state.
-  void applied(AttemptId attempt, LogIndex index, const Appended& state);
+  void applied(AttemptId attempt, LogIndex index, const Appended& before, const Appended& after);
   /// A state machine has restored a snapshot, whose last command is at `last`.
   void restored(LogIndex last, const Appended& state);
   void has_read(std::uint64_t known_before, const Appended& state);
@@ -40,25 +42,39 @@ class Oracle : public testing::CommandChecker {
   /// The state for a restore by a user. It counts more commands than any state before, so counts
   /// never decrease.
   Appended new_restore();
+  /// A leader begins to make this state durable, as a snapshot that ends at `last`.
+  void restore_stored(const Appended& state, LogIndex last);
+  void restore_acknowledged(const Appended& state);
   void restore_failed(const Appended& state, const Error& error);
+  /// The state is that of a restore, and not part of the sequence so far.
+  bool is_in_doubt(const Appended& state) const { return !chains_.contains(state.chain); }
 
  private:
-  struct Restored {
+  struct Restore {
     std::uint64_t chain = 0;
-    bool refused = false;
+    LogIndex index = {};            ///< 0: not stored
+    AttemptId newest_attempt = {};  ///< when it was stored
+    bool is_restored = false;       ///< by any state machine
+    bool is_refused = false;
   };
-  struct State {
-    AttemptId attempt = {};
-    Appended appended = {};
+  /// A command, or a restore.
+  struct Step {
+    AttemptId attempt = {};               ///< of a restore: Restore::newest_attempt
+    std::optional<Appended> before = {};  ///< a restore has none
+    Appended after = {};
   };
+  using Steps = std::map<LogIndex, Step>;
 
-  bool exists(const Appended& state) const;
-  void add(const Appended& state);
-  bool is_by_user(const Appended& state);
+  Restore* restore_of(const Appended& state);
+  void add_if_restore(const Appended& state);
+  void add(LogIndex index, const Step& step);
+  void check_follows(const Steps::value_type& earlier, const Steps::value_type& later);
 
-  std::vector<State> states_{1};                ///< by log index, after it; holes are not commands
-  std::vector<std::uint64_t> chains_{0};        ///< by the number of commands
-  std::map<std::uint64_t, Restored> restores_;  ///< by the number of commands
+  Steps steps_{{LogIndex{}, Step{}}};
+  std::unordered_set<std::uint64_t> chains_{0};  ///< of the states after the steps
+  std::map<std::uint64_t, Restore> restores_;    ///< by the number of commands
+  std::uint64_t count_max_ = 0;                  ///< of all states
+  LogIndex restored_up_to_ = {};
 };
 
 /// Appends every command to a list, of which it keeps the length and a hash. Snapshots carry filler

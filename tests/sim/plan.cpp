@@ -61,6 +61,17 @@ void draw_use(Choices random, Plan& plan) {
   plan.cluster.config.apply_before_sync = random.percent(50);
 }
 
+/// One seed of ten. A forced recovery would have to choose between the states.
+void draw_interrupted_restores(Choices random, Plan& plan) {
+  random.begin("interrupted restores");
+  if (!random.percent(10)) return;
+  plan.restores.works = true;
+  plan.restores.are_interrupted = true;
+  plan.restores.pause_max =
+      one_of<3, Duration>(random, {Duration{1s}, Duration{3s}, Duration{10s}});
+  plan.nemesis.weights[static_cast<std::size_t>(testing::Move::recover)] = 0;
+}
+
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed, testing::TapeDeck* deck) {
@@ -71,6 +82,7 @@ Plan draw_plan(std::uint64_t seed, testing::TapeDeck* deck) {
   draw_sizes(random, plan);
   draw_state_machine(random.apart("state machine"), plan);
   draw_use(random.apart("use"), plan);
+  draw_interrupted_restores(random.apart("interrupted restores"), plan);
   plan.cluster.config.command_bytes_max = kCommandBytesMax;
   return plan;
 }

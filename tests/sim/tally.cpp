@@ -52,6 +52,9 @@ void Tally::add(const SeedReport& report) {
   shown("restores refused", report.restores.refused);
   shown("restores of unknown outcome", report.restores.outcome_unknown);
   shown("restores lost with their leader", report.checks.restores_lost);
+  shown("restores interrupted", report.restores.interrupted);
+  shown("restores repeated after that", report.restores.repeated);
+  shown("no majority with one state", report.restores.stuck);
   shown("forced recoveries", report.cluster.recoveries);
   shown("servers replaced", report.cluster.replacements);
   shown("servers replaced at their address", report.cluster.replacements_in_place);

@@ -34,6 +34,20 @@ TEST(Tape, OfASeedRepeatsEveryEvent) {
   }
 }
 
+// Few seeds do that, so the totals of a campaign cannot require it.
+TEST(SomeSeeds, InterruptRestoresAndRepeatThem) {
+  RestorerCounters sum;
+  for (std::uint64_t seed = 1; seed <= 200 && (sum.interrupted == 0 || sum.repeated == 0); ++seed) {
+    if (!draw_plan(seed, nullptr).restores.are_interrupted) continue;
+    const SeedReport report = run_seed({.seed = seed});
+    EXPECT_EQ(report.violation, std::nullopt) << "seed " << seed;
+    sum.interrupted += report.restores.interrupted;
+    sum.repeated += report.restores.repeated;
+  }
+  EXPECT_GT(sum.interrupted, 0U);
+  EXPECT_GT(sum.repeated, 0U);
+}
+
 // All decisions are 0, the mildest choice: no server crashes.
 TEST(Tape, ThatIsEmptyHasNoFaults) {
   TapeDeck player{Tape{}};

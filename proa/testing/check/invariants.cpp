@@ -154,7 +154,7 @@ void Invariants::log_opened(std::size_t server, IndexRange range, const ShadowLo
   }
   at.log_in_flight.reset();
   at.prefix_in_flight.reset();
-  if (recovering_ == server) commit_everything(at);
+  if (recovering_ == server && !allows_lost_restores_) commit_everything(at);
   recovering_.reset();
 }
 

@@ -90,6 +90,10 @@ class Invariants {
   /// count.
   bool has_lost_a_restore() const { return counters_.restores_lost > 0; }
   bool restore_under_way() const { return restoring_.has_value(); }
+  /// For runs that go on after interrupted restores. Turns off the rules that compare servers with
+  /// one log of committed entries; the caller must compare their states. Call it before any start.
+  void allow_lost_restores() { allows_lost_restores_ = true; }
+  bool allows_lost_restores() const { return allows_lost_restores_; }
 
   // The snapshot store.
   void snapshot_write_ends(std::size_t server, const SnapshotMeta& meta);
@@ -187,7 +191,7 @@ class Invariants {
   LogIndex committed_before(Term term) const;
   void check_truncation(const ServerShadow& at, const LogBatch& batch);
   void check_truncated(const ServerShadow& at, const LogBatch& batch, const std::string& where);
-  void compare_state(const ServerShadow& at, LogIndex last, std::uint64_t state);
+  void compare_state(const ServerShadow& at, LogPosition last, std::uint64_t state);
   void check_configurations_meet(const ServerShadow& changed);
   void check_order(const ServerShadow& at, const CoreState& state);
   void commit_everything(ServerShadow& at);
@@ -217,11 +221,11 @@ class Invariants {
   std::vector<ServerShadow> shadows_;
   std::vector<ServerShadow> lost_;  ///< replaced servers: what they confirmed still counts
   std::map<Term, Leader> leaders_;
-  std::vector<std::vector<KnownEntry>> entries_;  ///< by index: every entry that any server had
-  std::vector<EntryFacts> committed_;             ///< [0] is index 1
-  std::vector<Term> committed_in_;                ///< the term of the leader that committed it
-  std::map<LogIndex, std::uint64_t> snapshots_;   ///< hash of the state, by its last index
-  std::set<LogIndex> restored_;                   ///< last index of each restore by a user
+  std::vector<std::vector<KnownEntry>> entries_;    ///< by index: every entry that any server had
+  std::vector<EntryFacts> committed_;               ///< [0] is index 1
+  std::vector<Term> committed_in_;                  ///< the term of the leader that committed it
+  std::map<LogPosition, std::uint64_t> snapshots_;  ///< hash of the state, by its last entry
+  std::set<LogIndex> restored_;                     ///< last index of each restore by a user
   std::optional<LogPosition> restoring_;   ///< end of a restored state that no majority has yet
   std::optional<std::size_t> recovering_;  ///< in a forced recovery, until its log is open
   std::vector<LogIndex> committed_configurations_;
@@ -231,6 +235,7 @@ class Invariants {
   Journal* journal_ = nullptr;
   CheckCounters counters_;
   Coverage coverage_;
+  bool allows_lost_restores_ = false;  ///< then committed_ stays empty
 };
 
 }  // namespace proa::testing

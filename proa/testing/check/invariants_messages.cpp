@@ -224,6 +224,10 @@ void Invariants::core_state(std::size_t server, const CoreState& state) {
 // State machine safety (paper §5.4.3): a committed entry never changes.
 void Invariants::commit_advances(ServerShadow& by, LogIndex to, const char* how) {
   if (to <= by.commit) return;
+  if (allows_lost_restores_) {
+    by.commit = to;
+    return;
+  }
   ++counters_.commits_checked;
   // The entries before a restored state were unknown if no disk had begun to write them.
   const bool restores = restoring_ && by.leading && by.led == restoring_->term;
@@ -330,7 +334,7 @@ void Invariants::applies(std::size_t server, const Committed& entry) {
                       .data = entry.command,
                       .extensions = entry.extensions};
   const EntryFacts* expected = committed(index);
-  if (expected != nullptr && facts_of(applied) == *expected) return;
+  if (allows_lost_restores_ || (expected != nullptr && facts_of(applied) == *expected)) return;
   violated("state machine safety: " + at.id.value + " applies something else at " +
            to_string(index) + " than what is committed there");
 }

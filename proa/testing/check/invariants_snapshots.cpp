@@ -7,6 +7,7 @@ namespace proa::testing {
 
 // A snapshot covers only committed entries (paper §7).
 bool Invariants::covers_committed(const ServerShadow& at, LogPosition last, const char* how) {
+  if (allows_lost_restores_) return true;
   const EntryFacts* entry = committed(last.index);
   if (entry != nullptr && entry->term == last.term) return true;
   violated("snapshots hold what is committed: " + at.id.value + " " + how + " " + to_string(last) +
@@ -55,7 +56,7 @@ void Invariants::snapshot_stored(std::size_t server, const SnapshotMeta& meta,
     at.snapshot = meta.last;
     at.snapshot_needs = meta.catch_up_to;
   }
-  if (state != 0) compare_state(at, meta.last.index, state);
+  if (state != 0) compare_state(at, meta.last, state);
 }
 
 // The log must still reach back to a snapshot.
@@ -66,11 +67,12 @@ void Invariants::snapshot_removal_begins(std::size_t server) {
 void Invariants::snapshot_removed(std::size_t server, const std::vector<SnapshotMeta>& left) {
   ServerShadow& at = shadows_[server];
   at.removes_snapshot = false;
+  // Its state machine has refused a restore. The next one may get the same index.
+  if (at.leading && at.led == at.snapshot.term && restored_.erase(at.snapshot.index) > 0)
+    snapshots_.erase(at.snapshot);
   at.snapshot = left.empty() ? LogPosition{} : left.front().last;
   at.snapshot_needs = left.empty() ? LogIndex{} : left.front().catch_up_to;
-  if (restoring_ && at.leading && at.led == restoring_->term) {  // its state machine has refused it
-    restored_.erase(restoring_->index);
-    snapshots_.erase(restoring_->index);
+  if (restoring_ && at.leading && at.led == restoring_->term) {
     restoring_.reset();
     committed_.resize(at.commit.value);
     committed_in_.resize(at.commit.value);
@@ -81,12 +83,12 @@ void Invariants::snapshot_removed(std::size_t server, const std::vector<Snapshot
 }
 
 // State machines that applied the same commands are equal.
-void Invariants::compare_state(const ServerShadow& at, LogIndex last, std::uint64_t state) {
+void Invariants::compare_state(const ServerShadow& at, LogPosition last, std::uint64_t state) {
   const auto [known, is_new] = snapshots_.try_emplace(last, state);
   if (is_new) return;
   ++counters_.snapshots_compared;
   if (known->second == state) return;
-  violated("replicas differ: the snapshot of " + at.id.value + " up to " + to_string(last) +
+  violated("replicas differ: the snapshot of " + at.id.value + " up to " + to_string(last.index) +
            " holds other bytes than another server's");
 }
 
@@ -118,8 +120,9 @@ void Invariants::commit_everything(ServerShadow& at) {
 void Invariants::put_in_force(ServerShadow& at, LogPosition last) {
   ++counters_.restores;
   at.restore_asked = false;
-  restoring_ = last;
   restored_.insert(last.index);
+  if (allows_lost_restores_) return;
+  restoring_ = last;
   // The leader may still commit its own entries while its state machine restores.
   while (const std::optional<EntryFacts> own = facts_at(at, next(last_committed())))
     committed_.push_back(*own);

@@ -7,11 +7,13 @@ bool all_equal(const SimCluster& cluster, LogIndex last_applied) {
   const auto leader = cluster.leader();
   if (!leader) return false;
   const Configuration in_force = cluster.raft(*leader)->status().latest_configuration.configuration;
+  const LogIndex committed = invariants.allows_lost_restores() ? invariants.shadow(*leader).commit
+                                                               : invariants.last_committed();
   for (std::size_t server = 0; server < cluster.size(); ++server) {
     if (!in_force.is_member(cluster.server(server).id)) continue;
     const ServerShadow& shadow = invariants.shadow(server);
     if (shadow.log.last() != invariants.shadow(*leader).log.last()) return false;
-    if (shadow.commit != invariants.last_committed()) return false;
+    if (shadow.commit != committed) return false;
     if (shadow.applied < last_applied) return false;
   }
   return true;
