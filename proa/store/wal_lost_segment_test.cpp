@@ -1,6 +1,7 @@
 // The newest segment is lost, as after an interrupted copy of a data directory.
 
 #include "proa/store/detail/wal_damage_fixture_test.hpp"
+#include "proa/store/detail/wal_segment.hpp"
 
 namespace proa {
 namespace {
@@ -29,6 +30,21 @@ TEST_F(WalLostSegment, IsRefusedAndKeptIfItIsEmpty) {
   ASSERT_TRUE(SimFileSystem{disk_}.open(path(1), OpenMode::write).value()->truncate(0));
   expect_refusal();
   EXPECT_EQ(segments().size(), 2U);
+}
+
+// A crash before the rename leaves a header in the spare file. The next start writes another one.
+TEST_F(WalLostSegment, IsNotTheResultOfOneHeaderFromAnEarlierAttempt) {
+  const auto whole = content(1);
+  SimFileSystem files{disk_};
+  auto earlier = store::find_segment(files, kDirectory, segments().back())->segment->header;
+  earlier.salt ^= 1;
+  for (const std::uint64_t offset : {std::uint64_t{0}, kBlock}) {
+    overwrite(1, offset, store::encode(earlier));
+    start();
+    ASSERT_EQ(last(), LogIndex{kBatches + 2});
+    stop();
+    EXPECT_EQ(content(1), whole);
+  }
 }
 
 }  // namespace

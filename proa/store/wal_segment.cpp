@@ -46,6 +46,22 @@ Result<HeaderCopy> find_second_copy(const File& file) {
   return HeaderCopy{};
 }
 
+/// Whether `copy` was there before the header of the segment, whose write over it was lost. It may
+/// be that of an older segment in a recycled file. It may also have the right name, if a crash
+/// interrupted an earlier attempt to create the segment. Then only the salt of the batches tells.
+Result<bool> is_stale(const SegmentHeader& copy, const Segment& segment) {
+  const auto matches_name = [&](const SegmentHeader& header) {
+    return segment_name(header.sequence, header.first_index) == segment.name;
+  };
+  if (copy == segment.header || !matches_name(segment.header)) return false;
+  if (!matches_name(copy)) return true;
+  const std::uint32_t seed = crc_seed(segment.header);
+  PROA_TRY(const auto batch, find_block(segment, 0, [seed](ByteView block) {
+             return decode_batch_header(block, seed).has_value();
+           }));
+  return batch.has_value();
+}
+
 Failure corrupt(const Segment& segment, std::uint64_t offset, const std::string& what) {
   return fail(Errc::corrupt, segment.place(offset) + ": " + what);
 }
@@ -84,13 +100,13 @@ Result<FoundSegment> find_segment(FileSystem& files, const std::string& director
     found.state = HeaderState::newer;
     return found;
   }
-  // In a recycled file a copy may still be the old one, if the write of the new one was lost.
-  const auto matches_name = [&](const HeaderCopy& copy) {
-    return segment_name(copy.header.sequence, copy.header.first_index) == name;
-  };
   const bool second_ok = second.state == HeaderState::ok;
-  const bool first_is_stale = second_ok && matches_name(second) && !matches_name(first);
-  const bool first_ok = first.state == HeaderState::ok && !first_is_stale;
+  bool first_ok = first.state == HeaderState::ok;
+  if (first_ok && second_ok) {
+    found.segment->header = second.header;
+    PROA_TRY(const bool first_is_stale, is_stale(first.header, *found.segment));
+    first_ok = !first_is_stale;
+  }
   if (!first_ok && !second_ok) return found;
   found.state = HeaderState::ok;
   found.segment->header = first_ok ? first.header : second.header;
