@@ -3,6 +3,7 @@
 
 #include "proa/driver/fsm_restore.hpp"
 #include "proa/driver/hard_state.hpp"
+#include "proa/model/damage_advice.hpp"
 #include "proa/model/replaced_log.hpp"
 #include "proa/node/detail/create.hpp"
 #include "proa/node/detail/find_cluster.hpp"
@@ -27,15 +28,33 @@ Result<void> check_parts(const RaftParts& parts) {
   return {};
 }
 
+/// The server stopped after it had stored that snapshot, and before it restarted its log.
+bool is_unfinished(LogPosition snapshot, const EntriesSummary& log) {
+  if (snapshot.index < log.entries.first) return false;
+  return log.entries.last < snapshot.index || is_replaced(log, snapshot);
+}
+
 /// A server may stop after it has stored a leader's snapshot and before it has restored it. 0 may
 /// mean that the state machine has no durable_index. Then the log shows whether the install ended.
 /// A server without a term had no leader: an operator has copied its snapshot.
 bool may_lack(const Fsm& fsm, LogPosition snapshot, const core::StoredState& stored) {
   const LogIndex durable = fsm.durable_index();
   if (durable != LogIndex{}) return durable < snapshot.index;
-  const EntriesSummary& log = stored.log.log;
-  if (stored.hard_state.term == Term{} || snapshot.index < log.entries.first) return false;
-  return log.entries.last < snapshot.index || is_replaced(log, snapshot);
+  return stored.hard_state.term != Term{} && is_unfinished(snapshot, stored.log.log);
+}
+
+/// A snapshot that is passed over may be from a user's restore that no majority has. A state
+/// machine that has stored it would keep that state, and skip the entries of the cluster.
+Result<void> check_passed_over(const RaftParts& parts, LogIndex used, const EntriesSummary& log) {
+  PROA_TRY(const std::vector<SnapshotMeta> stored, parts.snapshots->list());
+  for (const SnapshotMeta& meta : stored) {
+    if (meta.last.index <= used || meta.last.index != parts.fsm->durable_index()) continue;
+    if (!is_unfinished(meta.last, log)) continue;
+    return fail(Errc::corrupt, "the state machine has stored snapshot " + meta.id +
+                                   ", which cannot be read, and the log lacks its last entry" +
+                                   kDamageAdvice);
+  }
+  return {};
 }
 
 /// The snapshot that the state machine starts from.
@@ -51,7 +70,9 @@ Result<std::optional<SnapshotMeta>> snapshot_of(const RaftParts& parts,
   const Instant begun = runtime.now();
   PROA_TRY(std::optional<SnapshotMeta> newest,
            restore_newest(*parts.fsm, *parts.snapshots, *parts.config.logger, restored.log.log));
-  if (newest) driver::report_restore(*parts.config.metrics, runtime.now() - begun);
+  if (!newest) return newest;
+  PROA_TRY(check_passed_over(parts, newest->last.index, restored.log.log));
+  driver::report_restore(*parts.config.metrics, runtime.now() - begun);
   return newest;
 }
 

@@ -58,6 +58,20 @@ struct DatabaseFsm final : Fsm {
   Database& database;
 };
 
+struct DamagedSnapshots final : SnapshotStore {
+  Result<void> open() override { return inner.open(); }
+  Result<std::unique_ptr<SnapshotSink>> create(const SnapshotMeta& meta) override {
+    return inner.create(meta);
+  }
+  Result<std::vector<SnapshotMeta>> list() const override { return inner.list(); }
+  Result<OpenSnapshot> open(const std::string& id) const override {
+    if (id == damaged) return fail(Errc::corrupt, "a wrong checksum");
+    return inner.open(id);
+  }
+  MemorySnapshotStore inner;
+  std::string damaged;
+};
+
 struct OwnStorage : ::testing::Test {
   /// A task that never ran holds its runtime.
   ~OwnStorage() override {
@@ -75,16 +89,25 @@ struct OwnStorage : ::testing::Test {
     for (int added = 0; added < times; ++added)
       ASSERT_TRUE(await(raft->apply(bytes_of(std::int64_t{1}))));
   }
-  std::unique_ptr<Raft> start() {
+  Result<std::unique_ptr<Raft>> create() {
     const auto runtime = runtimes.emplace_back(
         std::make_shared<testing::SimRuntime>(scheduler, testing::SimRuntimeOptions{}, ++runs));
-    auto raft =
-        Raft::create(config, std::make_shared<DatabaseFsm>(database), logs, stable, snapshots,
-                     std::make_shared<DirectTransport>(network, runtime,
-                                                       DirectTransportOptions{.address = {"a"}}));
+    return Raft::create(config, std::make_shared<DatabaseFsm>(database), logs, stable, snapshots,
+                        std::make_shared<DirectTransport>(
+                            network, runtime, DirectTransportOptions{.address = {"a"}}));
+  }
+  std::unique_ptr<Raft> start() {
+    auto raft = create();
     EXPECT_TRUE(raft) << to_string(raft.error());
     return raft ? *std::move(raft) : nullptr;
   }
+  void add_and_take_snapshot(int times) {
+    run_and_add(times);
+    const std::unique_ptr<Raft> raft = start();
+    ASSERT_TRUE(await(raft->wait_applied(database.index)));
+    ASSERT_TRUE(await(raft->snapshot()));
+  }
+  void damage_newest_snapshot() { snapshots->damaged = snapshots->list()->front().id; }
   /// As a leader's snapshot that the state machine has not got yet.
   void store_snapshot(LogIndex last, std::int64_t total) {
     const auto sink = *snapshots->create(
@@ -105,7 +128,7 @@ struct OwnStorage : ::testing::Test {
   Config config;
   std::shared_ptr<MemoryLogStore> logs = std::make_shared<MemoryLogStore>();
   std::shared_ptr<MemoryStableStore> stable = std::make_shared<MemoryStableStore>();
-  std::shared_ptr<MemorySnapshotStore> snapshots = std::make_shared<MemorySnapshotStore>();
+  std::shared_ptr<DamagedSnapshots> snapshots = std::make_shared<DamagedSnapshots>();
   Database database;
   testing::Scheduler scheduler{1};
   std::uint64_t runs = 0;
@@ -159,14 +182,33 @@ TEST_F(OwnStorage, GetsNoSnapshotThatWasCopiedIntoANewDirectoryIfTheStartShouldR
 }
 
 TEST_F(OwnStorage, GetsAnOlderSnapshotAfterARestoreThatHasFailedHalfway) {
-  run_and_add(3);
-  std::unique_ptr<Raft> raft = start();
-  ASSERT_TRUE(await(raft->wait_applied(database.index)));
-  ASSERT_TRUE(await(raft->snapshot()));
-  raft.reset();
+  add_and_take_snapshot(3);
   store_snapshot({50}, -1);
   run_and_add(1);
   EXPECT_EQ(database.total, 4);
+}
+
+// The snapshot may be from a restore that the rest of the cluster never got.
+TEST_F(OwnStorage, DoesNotStartWithTheStateOfADamagedSnapshotThatTheLogLacks) {
+  add_and_take_snapshot(3);
+  store_snapshot({50}, 40);
+  database = {.total = 40, .index = {50}};
+  damage_newest_snapshot();
+  const auto refused = create();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Errc::corrupt);
+  EXPECT_EQ(database.total, 40);
+}
+
+TEST_F(OwnStorage, StartsBesideOtherDamagedSnapshots) {
+  add_and_take_snapshot(3);
+  add_and_take_snapshot(1);
+  damage_newest_snapshot();  // its own
+  run_and_add(1);
+  store_snapshot({50}, 40);
+  damage_newest_snapshot();  // one that it has not got
+  run_and_add(1);
+  EXPECT_EQ(database.total, 6);
 }
 
 // The log begins with a configuration, whose index the state machine stores when it gets it.

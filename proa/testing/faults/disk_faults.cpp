@@ -123,7 +123,12 @@ std::vector<DiskPlace> DiskFaults::at_rest(DiskTrouble trouble, std::size_t serv
   const SimDisk& disk = cluster_.disk(server);
   if (trouble == DiskTrouble::corrupt_log) return log_at_rest(disk, kLogDirectory);
   if (trouble == DiskTrouble::corrupt_stable) return stable_at_rest(disk, kStableFile);
-  return snapshot_at_rest(disk, kSnapshotDirectory, cluster_.invariants().shadow(server).snapshot);
+  std::vector<DiskPlace> places =
+      snapshot_at_rest(disk, kSnapshotDirectory, cluster_.invariants().shadow(server).snapshot);
+  // A start cannot tell where the stored state of a state machine is from (docs/storage.md).
+  if (cluster_.invariants().allows_lost_restores())
+    std::erase_if(places, [](const DiskPlace& place) { return place.path.ends_with("meta.json"); });
+  return places;
 }
 
 void DiskFaults::make_corruption(DiskTrouble trouble, std::size_t server) {
