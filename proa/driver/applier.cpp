@@ -81,14 +81,15 @@ void Applier::start_fsm_task() {
       })));
 }
 
-void Applier::restore(std::shared_ptr<SnapshotStore> snapshots, const std::string& id,
-                      LogIndex last, Fn<void(Result<void>)> done) {
+void Applier::restore(std::shared_ptr<SnapshotStore> snapshots, const StoredSnapshot& snapshot,
+                      Fn<void(Result<void>)> done) {
   auto result = std::make_shared<Result<void>>();
-  const LogIndex before = std::exchange(replaced_up_to_, last);
+  const LogIndex before = in_doubt_up_to_;
+  if (snapshot.is_in_doubt) in_doubt_up_to_ = snapshot.last;
   restoring_ =
       std::make_shared<Guarded<LongWork>>(LongWork{.kind = LongWork::Kind::restore_snapshot});
   between_calls({.on_lane =
-                     [id, result, work = restoring_, fsm = parts_->fsm,
+                     [id = snapshot.id, result, work = restoring_, fsm = parts_->fsm,
                       snapshots = std::move(snapshots)](LogIndex applied) {
                        *result =
                            restore_or_keep(*fsm, *snapshots, id, applied, [&](const LongWork& now) {
@@ -96,13 +97,14 @@ void Applier::restore(std::shared_ptr<SnapshotStore> snapshots, const std::strin
                            });
                      },
                  .done =
-                     [this, result, last, before, done = std::move(done)](Duration took) mutable {
+                     [this, result, last = snapshot.last, before,
+                      done = std::move(done)](Duration took) mutable {
                        restoring_.reset();
                        report_restore(*parts_->metrics, took);
                        if (*result) {
                          restored(last);
                        } else {
-                         replaced_up_to_ = before;
+                         in_doubt_up_to_ = before;
                        }
                        done(std::move(*result));
                      }});

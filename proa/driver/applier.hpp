@@ -68,16 +68,20 @@ class Applier {
   void pause() { paused_ = true; }
   void resume();
 
-  /// Restores the state machine from the stored snapshot `id` that ends at `last`. The store checks
-  /// the file again while it is read. After an error with Outcome::not_executed the state machine
-  /// has the state that it had.
-  void restore(std::shared_ptr<SnapshotStore> snapshots, const std::string& id, LogIndex last,
+  struct StoredSnapshot {
+    std::string id = {};
+    LogIndex last = {};
+    bool is_in_doubt = true;  ///< it may be from a user's restore that no majority has
+  };
+  /// Restores the state machine from it. The store checks the file again while it is read. After an
+  /// error with Outcome::not_executed the state machine has the state that it had.
+  void restore(std::shared_ptr<SnapshotStore> snapshots, const StoredSnapshot& snapshot,
                Fn<void(Result<void>)> done);
   /// The state machine has everything up to `applied` from a snapshot.
   void restored(LogIndex applied);
   LogIndex applied() const { return applied_; }
-  /// `last` of the newest call of restore that has not failed, also while it runs.
-  LogIndex replaced_up_to() const { return replaced_up_to_; }
+  /// The end of the newest snapshot in doubt that the state machine has restored, or is about to.
+  LogIndex in_doubt_up_to() const { return in_doubt_up_to_; }
   /// The state machine has everything up to here, or is running it.
   LogIndex started() const { return std::max(started_, applied_); }
   /// The last command or configuration applied, or the end of a snapshot restored after it.
@@ -99,7 +103,7 @@ class Applier {
   LogIndex started_ = {};
   LogIndex last_change_ = {};
   LogIndex until_ = {};
-  LogIndex replaced_up_to_ = {};
+  LogIndex in_doubt_up_to_ = {};
   std::deque<FsmTask> fsm_tasks_;
   std::shared_ptr<Guarded<LongWork>> restoring_;  ///< nullptr: no restore
   Duration work_time_ = {};

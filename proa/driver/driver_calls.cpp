@@ -32,7 +32,7 @@ void Driver::note_read() {
 }
 
 void Driver::start_queries() {
-  Queries::All outdated = queries_.start_next(applier_.applied(), applier_.replaced_up_to());
+  Queries::All outdated = queries_.start_next(applier_.applied(), applier_.in_doubt_up_to());
   if (outdated.empty()) return;
   at_turn_end(
       [this, outdated = std::move(outdated)]() mutable { read_again(std::move(outdated)); });

@@ -168,6 +168,19 @@ struct DriverOfAServer : ::testing::Test {
       runtime->loop().post([this] { driver->take_calls(); });
     }
   }
+  /// A linearizable read. It adds its name to the journal, and then to the answers.
+  void read(const std::string& name) {
+    const auto query = [this, name] { journal.add(name); };
+    Promise<void> promise{runtime};
+    promise.future().then([this, name](const Result<void>& result) {
+      answers.push_back(result ? name : to_string(result.error().code));
+    });
+    EXPECT_EQ(inbox->push(ReadCall{
+                  .query = std::make_shared<QueryOf<decltype(query)>>(query, std::move(promise))}),
+              Inbox::Pushed::wake_loop);
+    runtime->loop().post([this] { driver->take_calls(); });
+    settle();
+  }
   std::string answered() {
     std::string text;
     for (const std::string& answer : std::exchange(answers, {}))

@@ -10,6 +10,7 @@ SharedBytes chunk_of(std::size_t bytes) { return SharedBytes::take(std::vector<s
 
 /// Snapshots that server `a` of three receives.
 struct DriverInstalls : DriverOfAServer {
+  using DriverOfAServer::DriverOfAServer;
   std::size_t stored() const { return snapshots->list()->size(); }
 
   /// `leader` sends a snapshot up to `last`. The journal gets `installed@TERM` or `refused@TERM`.
@@ -20,8 +21,10 @@ struct DriverInstalls : DriverOfAServer {
     const InstallSnapshotRequest request{
         .term = term,
         .leader = {.id = {leader}, .address = {leader}},
-        .snapshot = {
-            .last = last, .configuration = listener->view.latest_configuration, .size = size}};
+        .snapshot = {.last = last,
+                     .configuration = listener->view.latest_configuration,
+                     .size = size},
+        .leader_commit = leader_commit};
     runtime->loop().post([this, request, state] {
       transport->events->on_snapshot(
           InstallSnapshotRequest{request}, state, [this](Result<Reply> reply) {
@@ -33,7 +36,65 @@ struct DriverInstalls : DriverOfAServer {
     settle();
     return state;
   }
+
+  LogIndex leader_commit = {};
 };
+
+/// Keeps the last question for a read index.
+struct AskedLeader final : LeaderLink {
+  void follow(const std::optional<Server>&) override {}
+  void apply(const ForwardedCommand&, Fn<void(Result<Applied>)>) override { ADD_FAILURE(); }
+  void propose(const ForwardedCommand&, Duration, Fn<void(Result<LogPosition>)>) override {
+    ADD_FAILURE();
+  }
+  void change(const core::ChangeRequested&, Fn<void(Result<LogIndex>)>) override { ADD_FAILURE(); }
+  void read_index(Term, LogIndex, Duration, Fn<void(Result<LogIndex>)> done) override {
+    asked = std::move(done);
+  }
+
+  Fn<void(Result<LogIndex>)> asked;
+};
+
+/// A forwarded read waits for index 5.
+struct ReadBeforeAnInstall : DriverInstalls {
+  explicit ReadBeforeAnInstall(
+      const std::shared_ptr<AskedLeader>& link = std::make_shared<AskedLeader>())
+      : DriverInstalls({.leader_link = link}), leader(link) {
+    receive_append({{1}, {1}}, {});
+    settle();
+    read("read");
+    tell_index({5});
+  }
+  void tell_index(LogIndex index) {
+    ASSERT_TRUE(leader->asked);
+    runtime->loop().post(
+        [done = std::exchange(leader->asked, {}), index]() mutable { done(index); });
+    settle();
+  }
+  void install_up_to_9() {
+    const auto state = receive_snapshot({{2}, {9}}, 12);
+    state->try_push(chunk_of(12));
+    state->finish({});
+    settle();
+    ASSERT_EQ(listener->view.snapshot, (LogPosition{{2}, {9}}));
+  }
+
+  std::shared_ptr<AskedLeader> leader;
+};
+
+TEST_F(ReadBeforeAnInstall, AsksAgainIfTheSnapshotMayBeARestore) {
+  leader_commit = {9};
+  install_up_to_9();
+  EXPECT_EQ(answered(), "");
+  tell_index({9});
+  EXPECT_EQ(answered(), "read");
+}
+
+TEST_F(ReadBeforeAnInstall, RunsIfTheLeaderHasCommittedAnEntryAfterTheSnapshot) {
+  leader_commit = {10};
+  install_up_to_9();
+  EXPECT_EQ(answered(), "read");
+}
 
 // Paper Figure 13. The reply waits until the restart of the log is durable.
 TEST_F(DriverInstalls, AreStoredThenRestoredThenTheLogIsRestarted) {

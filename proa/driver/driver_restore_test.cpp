@@ -71,18 +71,6 @@ struct ReadBehindARestore : DriverRestoreWithLanes {
       confirm_leader();
     }
   }
-  void read(std::string name) {
-    const auto query = [this, name] { journal.add(name); };
-    Promise<void> promise{runtime};
-    promise.future().then([this, name](const Result<void>& result) {
-      answers.push_back(result ? name : to_string(result.error().code));
-    });
-    EXPECT_EQ(inbox->push(ReadCall{
-                  .query = std::make_shared<QueryOf<decltype(query)>>(query, std::move(promise))}),
-              Inbox::Pushed::wake_loop);
-    runtime->loop().post([this] { driver->take_calls(); });
-    settle();
-  }
   void confirm_leader() {
     while (!transport->peers["b"]->control.empty()) {
       answer("b", Channel::control, AppendEntriesReply{.term = {2}, .success = true});

@@ -6,14 +6,14 @@
 
 namespace proa::driver {
 
-Queries::All Queries::start_next(LogIndex applied, LogIndex replaced_up_to) {
+Queries::All Queries::start_next(LogIndex applied, LogIndex in_doubt_up_to) {
   All outdated;
   if (busy_) return outdated;
   make_ready(applied);
   running_.reserve(std::min(ready_.size(), kBatchMax));
   for (; !ready_.empty() && running_.size() < kBatchMax; ready_.pop_front()) {
     Ready& next = ready_.front();
-    if (next.index != LogIndex{} && next.index < replaced_up_to) {
+    if (next.index != LogIndex{} && next.index < in_doubt_up_to) {
       outdated.push_back(std::move(next.query));
     } else {
       running_.push_back(std::move(next));

@@ -34,9 +34,8 @@ class Queries {
     ++waiting_count_;
   }
   /// Starts the next batch if queries are ready and none are running. The batch may run inline.
-  /// Returns those whose index is before `replaced_up_to`, the end of a restored snapshot. They
-  /// need a new index: if a user has restored that snapshot, a majority may never get it.
-  [[nodiscard]] All start_next(LogIndex applied, LogIndex replaced_up_to);
+  /// Returns the queries whose index is before Applier::in_doubt_up_to. They need a new index.
+  [[nodiscard]] All start_next(LogIndex applied, LogIndex in_doubt_up_to);
   /// Refuses those that are not running, and later those that the running batch leaves.
   void stop(Error why);
   /// Takes those that need a greater index.

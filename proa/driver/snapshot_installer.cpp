@@ -55,8 +55,12 @@ void SnapshotInstaller::on_stored(Result<std::string> id) {
 /// A refusal counts also after stop(): the next start should not find that snapshot.
 void SnapshotInstaller::restore(const std::string& id) {
   install_->had_snapshot = has_snapshot_();
+  const LogIndex last = install_->request.snapshot.last.index;
+  // The leader of a restore counts its snapshot as committed, and nothing after it.
+  const bool is_in_doubt = install_->request.leader_commit <= last;
   around_.applier.restore(
-      parts_.snapshots, id, install_->request.snapshot.last.index, [this, id](Result<void> result) {
+      parts_.snapshots, {.id = id, .last = last, .is_in_doubt = is_in_doubt},
+      [this, id](Result<void> result) {
         if (!has_stopped_) return on_restored(id, std::move(result));
         if (result || result.error().outcome != Outcome::not_executed) return;
         warn_if_kept(remove_refused(*parts_.snapshots, id, install_->had_snapshot));

@@ -67,7 +67,7 @@ void UserRestore::install(const core::RestoreOrder& order) {
   around_.turn.step(core::RestoreStored{.id = order.id});
   auto restored = lifetime_.guard([this, order, id = *stored] { on_restored(order, id); });
   // A refusal counts also after stop(): the next start must not find that snapshot.
-  around_.applier.restore(parts_.snapshots, *stored, order.last.index,
+  around_.applier.restore(parts_.snapshots, {.id = *stored, .last = order.last.index},
                           [this, order, id = *stored, restored](Result<void> done) mutable {
                             if (done) return restored();
                             on_refused(order, id, std::move(done).error());
