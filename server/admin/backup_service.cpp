@@ -156,7 +156,23 @@ void BackupService::open_newest(CallRespond respond) {
         .u64(meta.size)
         .take();
   };
-  answer_on_lane(std::move(open), std::move(respond));
+  answer_on_lane(std::move(open), [weak = weak_from_this(), respond = std::move(respond)](
+                                      Result<SharedBytes> opened) mutable {
+    const auto self = weak.lock();
+    if (!opened) return respond(std::move(opened));
+    if (self == nullptr) return respond(refused(Errc::shutdown, "this server stops"));
+    self->confirm_backup(*std::move(opened), std::move(respond));
+  });
+}
+
+/// A restore may have stored the opened snapshot after the barrier. A read index waits until a
+/// majority has that snapshot.
+void BackupService::confirm_backup(SharedBytes answer, CallRespond respond) {
+  raft_.read_index().then(
+      [answer = std::move(answer), respond = std::move(respond)](Result<LogIndex> index) mutable {
+        if (!index) return respond(fail(std::move(index).error()));
+        respond(std::move(answer));
+      });
 }
 
 void BackupService::read_backup(const SharedBytes& body, CallRespond respond) {

@@ -42,6 +42,7 @@ class BackupService : public std::enable_shared_from_this<BackupService> {
   void take_snapshot(CallRespond respond);
   void begin_backup(CallRespond respond);
   void open_newest(CallRespond respond);
+  void confirm_backup(SharedBytes answer, CallRespond respond);
   void read_backup(const SharedBytes& body, CallRespond respond);
   void answer_on_lane(Fn<Result<SharedBytes>(Backup&)> work, CallRespond respond);
   void drop_backup_later();

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <functional>
 
 #include "kv/store.hpp"
 #include "proa/testing/harness/sim_cluster.hpp"
@@ -27,9 +28,12 @@ class OneSnapshot final : public SnapshotStore {
   }
   Result<std::vector<SnapshotMeta>> list() const override { return std::vector{meta()}; }
   Result<OpenSnapshot> open(const std::string&) const override {
+    if (on_open) on_open();
     return OpenSnapshot{.meta = meta(), .state = std::make_unique<Source>(file_)};
   }
   bool is_open() const { return file_.use_count() > 1; }
+
+  std::function<void()> on_open;
 
  private:
   class Source final : public ByteSource {
@@ -56,7 +60,7 @@ class OneSnapshot final : public SnapshotStore {
 };
 
 testing::SimClusterOptions options(const std::shared_ptr<OneSnapshot>& snapshots) {
-  testing::SimClusterOptions options{.seed = 1, .servers = 1, .wire = testing::Wire::bytes};
+  testing::SimClusterOptions options{.seed = 1, .servers = 3, .wire = testing::Wire::bytes};
   options.config.forward_to_leader = true;  // for ProcessParts::call_server
   options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
   options.make_service = [snapshots](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
@@ -76,6 +80,8 @@ class RunningBackup : public ::testing::Test {
   void SetUp() override {
     cluster.bootstrap_and_start();
     ASSERT_TRUE(cluster.run_for(5s));
+    client = std::make_unique<CallClient>(runtime, cluster.streams().layer(runtime, {"operator"}),
+                                          cluster.server(leader()).address, CallOptions{});
     const Result<SharedBytes> begun = call(CallKind::backup, {});
     ASSERT_TRUE(begun) << to_string(begun.error());
     id = CallReader{*begun}.u64();
@@ -86,10 +92,11 @@ class RunningBackup : public ::testing::Test {
     runtime->kill();
   }
 
+  std::size_t leader() const { return cluster.leader().value(); }
   Result<SharedBytes> call(CallKind kind, const SharedBytes& body) {
     std::optional<Result<SharedBytes>> answer;
     Fn<void()> task = [&] {
-      client->call(static_cast<std::uint8_t>(kind), body, 5s,
+      client->call(static_cast<std::uint8_t>(kind), body, 30s,
                    [&](Result<SharedBytes> given) { answer = std::move(given); });
     };
     runtime->run_on_loop(task);
@@ -109,9 +116,7 @@ class RunningBackup : public ::testing::Test {
   testing::SimCluster cluster{options(snapshots)};
   std::shared_ptr<testing::SimRuntime> runtime = std::make_shared<testing::SimRuntime>(
       cluster.scheduler(), testing::SimRuntimeOptions{.server = 98}, 5);
-  std::unique_ptr<CallClient> client =
-      std::make_unique<CallClient>(runtime, cluster.streams().layer(runtime, {"operator"}),
-                                   cluster.server(0).address, CallOptions{});
+  std::unique_ptr<CallClient> client;
   std::uint64_t id = 0;
 };
 
@@ -136,6 +141,18 @@ TEST_F(RunningBackup, MayTakeLongerThanAMinute) {
     ASSERT_TRUE(cluster.run_for(50s));
     EXPECT_EQ(next_piece().value(), kPieceBytes);
   }
+}
+
+// The snapshot could be that of a restore, which the next leader lacks.
+TEST_F(RunningBackup, IsRefusedIfNoMajorityConfirmsTheLeaderAfterTheSnapshotIsOpen) {
+  snapshots->on_open = [this] {
+    for (std::size_t other = 0; other < cluster.size(); ++other) {
+      if (other != leader()) cluster.cut(leader(), other, testing::CutMode::drop);
+    }
+  };
+  const Result<SharedBytes> begun = call(CallKind::backup, {});
+  ASSERT_FALSE(begun);
+  EXPECT_EQ(begun.error().code, Errc::leadership_lost);
 }
 
 }  // namespace

@@ -86,8 +86,8 @@ void RaftReplica::read_once_applied(LogIndex index, WallTime now, PendingReads r
       });
 }
 
-/// A read index says nothing of a snapshot that is restored later. That of `proa restore` may never
-/// reach a majority.
+/// Begins again if a snapshot has replaced the store since the read began. The snapshot of `proa
+/// restore` may never reach a majority.
 void RaftReplica::answer_from_store(PendingReads reads, WallTime now) {
   // The log has reached the time of the first attempt. By a later time further keys may have
   // expired, and so on without end. Both times lie between the request and its reply.
