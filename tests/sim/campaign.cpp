@@ -48,7 +48,10 @@ class Campaign {
     const bool good = run_.run_fault_phase(fault_phase());
     plan_.fsm_trouble = FsmTrouble::none;
     const std::uint64_t crashes_under_fire = cluster().counters().crashes;
-    if (good && run_.heal_and_settle()) oracle_.check_nothing_is_lost(oracle_.last_applied());
+    if (good && run_.heal_and_settle()) {
+      oracle_.check_nothing_is_lost(oracle_.last_applied());
+      check_states_are_equal();
+    }
     SeedReport seen = report();
     seen.crashes_under_fire = crashes_under_fire;
     return seen;
@@ -103,6 +106,20 @@ class Campaign {
     const bool has_no_changes = plan_.orders.works && run_.orders().counters().changes == 0;
     return has_no_changes || checks.truncations == 0 || checks.snapshots_installed == 0 ||
            cluster().counters().torn_tails == 0;
+  }
+
+  /// A restore at the end has no command after it whose result would be compared.
+  void check_states_are_equal() {
+    const auto leader = cluster().leader();
+    if (!leader) return;
+    const Configuration& members = cluster().invariants().shadow(*leader).latest;
+    for (std::size_t server = 0; server < cluster().size(); ++server) {
+      const ServerId& id = cluster().server(server).id;
+      if (!members.is_member(id) || state_of(cluster(), server) == state_of(cluster(), *leader))
+        continue;
+      cluster().invariants().violated("replicas differ: at the end " + id.value +
+                                      " has another state than the leader");
+    }
   }
 
   testing::SimCluster& cluster() { return run_.cluster(); }

@@ -38,6 +38,11 @@ class StateSource final : public ByteSource {
 
 }  // namespace
 
+std::optional<Appended> state_of(const testing::SimCluster& cluster, std::size_t server) {
+  const auto* fsm = static_cast<const AppendFsm*>(cluster.fsm(server));
+  return fsm == nullptr ? std::nullopt : std::optional{fsm->state()};
+}
+
 void Restorer::start() {
   if (options_.works) order_later();
 }
@@ -80,7 +85,10 @@ void Restorer::ended(const Open& call, const Result<void>& result) {
   open_.reset();
   if (!result) {
     ++(result.error().outcome == Outcome::unknown ? counters_.outcome_unknown : counters_.refused);
-    return oracle_.restore_failed(call.state, result.error());
+    oracle_.restore_failed(call.state, result.error());
+    if (!call.is_repetition || result.error().code != Errc::busy || !is_stuck(call.server)) return;
+    ++counters_.stuck;
+    return cluster_.scheduler().stop_after(0);
   }
   if (cluster_.invariants().restore_under_way()) {
     cluster_.invariants().violated("acknowledged: a restore, before a majority has its state");
@@ -139,7 +147,8 @@ void Restorer::interrupt(std::size_t leader) {
   const Duration delay =
       random.up_to(kInterruptionDelaysMax[random.below(kInterruptionDelaysMax.size())]);
   for (std::size_t server = 0; server < cluster_.size(); ++server) {
-    if (random.percent(30)) cluster_.disk(server).stall_next_sync(random.up_to(kStallMax));
+    testing::SimDisk& disk = cluster_.disk(server);  // stalls add up on an idle one
+    if (random.percent(30) && !disk.stalls()) disk.stall_next_sync(random.up_to(kStallMax));
   }
   if (how == Interruption::none) return;
   if (how == Interruption::crash_at_sync)
@@ -164,41 +173,44 @@ void Restorer::cut_off(std::size_t leader) {
 
 void Restorer::stop() {
   stopped_ = true;
-  must_repeat_ = counters_.interrupted > 0;
-  if (must_repeat_) repeat_later();
+  must_repeat_ = options_.are_interrupted && (counters_.interrupted > 0 || open_);
+  if (!must_repeat_) return;
+  const testing::SimClusterOptions& options = cluster_.options();
+  repeat_after(
+      options.request_limit + options.config.election_timeout * kElectionTimeoutsBeforeRepetition,
+      {});
 }
 
-/// The leader must have heard from each server, or the new index may not be after all their logs.
-void Restorer::repeat_later() {
-  const testing::SimClusterOptions& options = cluster_.options();
-  const Duration pause =
-      options.request_limit + options.config.election_timeout * kElectionTimeoutsBeforeRepetition;
-  cluster_.scheduler().after(pause, kRestorerTag, [this] {
+/// `led` is the term of the leader at the previous attempt.
+void Restorer::repeat_after(Duration pause, Term led) {
+  cluster_.scheduler().after(pause, kRestorerTag, [this, led] {
     if (!must_repeat_) return;
-    repeat_later();
     const auto leader = cluster_.leader();
-    if (!leader || open_) return;
-    if (is_stuck(*leader)) {
-      ++counters_.stuck;
-      return cluster_.scheduler().stop_after(0);
-    }
+    const Term term = leader ? cluster_.invariants().shadow(*leader).led : Term{};
+    repeat_after(cluster_.options().config.election_timeout, term);
+    if (!leader || term != led || open_ || !has_heard_from_all(*leader)) return;
     random_.begin("repetition");
     restore(*leader);
   });
 }
 
+/// Otherwise the new index may not be after all logs. The leader has led for an election timeout.
+bool Restorer::has_heard_from_all(std::size_t leader) const {
+  return std::ranges::all_of(cluster_.raft(leader)->status().peers, [&](const PeerProgress& peer) {
+    return !cluster_.number_of(peer.id) ||
+           peer.last_contact_age < cluster_.options().config.election_timeout;
+  });
+}
+
 /// The documented limit: the voters without the state of a lost restore are no majority.
 bool Restorer::is_stuck(std::size_t leader) const {
-  const auto state_of = [this](std::size_t server) {
-    return static_cast<const AppendFsm*>(cluster_.fsm(server))->state();
-  };
   const Configuration& members = cluster_.invariants().shadow(leader).latest;
   std::size_t followers = 0;
   bool has_lost_restore = false;
   for (std::size_t server = 0; server < cluster_.size(); ++server) {
-    if (cluster_.raft(server) == nullptr || !members.has_vote(cluster_.server(server).id)) continue;
-    const bool differs =
-        oracle_.is_in_doubt(state_of(server)) && state_of(server) != state_of(leader);
+    const std::optional<Appended> state = state_of(cluster_, server);
+    if (!state || !members.has_vote(cluster_.server(server).id)) continue;
+    const bool differs = oracle_.is_in_doubt(*state) && state != state_of(cluster_, leader);
     has_lost_restore = has_lost_restore || differs;
     if (!differs) ++followers;
   }

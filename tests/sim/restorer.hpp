@@ -7,6 +7,9 @@
 
 namespace proa::sim {
 
+/// Of the server's AppendFsm. Nothing: the server is down.
+std::optional<Appended> state_of(const testing::SimCluster& cluster, std::size_t server);
+
 struct RestorerOptions {
   bool works = true;
   Duration pause_max = std::chrono::seconds{40};  ///< between two restores
@@ -65,7 +68,8 @@ class Restorer final : public testing::FaultInjector {
   bool majority_can_follow(std::size_t leader) const;
   void interrupt(std::size_t leader);
   void cut_off(std::size_t leader);
-  void repeat_later();
+  void repeat_after(Duration pause, Term led);
+  bool has_heard_from_all(std::size_t leader) const;
   bool is_stuck(std::size_t leader) const;
 
   testing::SimCluster& cluster_;

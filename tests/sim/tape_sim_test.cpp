@@ -34,7 +34,7 @@ TEST(Tape, OfASeedRepeatsEveryEvent) {
   }
 }
 
-// Few seeds do that, so the totals of a campaign cannot require it.
+// The totals of a campaign require only events that nearly every seed has.
 TEST(SomeSeeds, InterruptRestoresAndRepeatThem) {
   RestorerCounters sum;
   for (std::uint64_t seed = 1; seed <= 200 && (sum.interrupted == 0 || sum.repeated == 0); ++seed) {
