@@ -13,7 +13,7 @@ struct WalOptions {
   static constexpr std::uint64_t kSegmentBytesMax = std::uint64_t{1} << 30;
   /// Size of new segments; between the two bounds. On a disk below 4 GiB they are smaller.
   std::uint64_t segment_bytes = std::uint64_t{64} << 20;
-  /// For the salts of segments. Use another one at each start, except in tests that repeat a run.
+  /// For the salts of a new log. Use a random one, except in tests that repeat a run.
   std::uint64_t seed = 0;
 };
 

@@ -32,7 +32,8 @@ TEST_F(WalLostSegment, IsRefusedAndKeptIfItIsEmpty) {
   EXPECT_EQ(segments().size(), 2U);
 }
 
-// A crash before the rename leaves a header in the spare file. The next start writes another one.
+// A crash before the rename leaves a header in the spare file. A log's first segment then gets
+// another salt. In logs of earlier versions every segment may have got one.
 TEST_F(WalLostSegment, IsNotTheResultOfOneHeaderFromAnEarlierAttempt) {
   const auto whole = content(1);
   SimFileSystem files{disk_};
@@ -45,6 +46,21 @@ TEST_F(WalLostSegment, IsNotTheResultOfOneHeaderFromAnEarlierAttempt) {
     stop();
     EXPECT_EQ(content(1), whole);
   }
+}
+
+// So the disk may lose the write of both copies.
+TEST_F(WalDamage, GivesASegmentTheSameHeaderInEachAttempt) {
+  start();
+  write(1, kBatches + 1);
+  stop();
+  const auto earlier = content(1);
+  remove(1);
+  start();
+  write(kBatches + 1, kBatches + 2);
+  stop();
+  overwrite(1, 0, ByteView{earlier}.first(kFirstBatch));
+  start();
+  EXPECT_EQ(last(), LogIndex{kBatches + 2});
 }
 
 }  // namespace

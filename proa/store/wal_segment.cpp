@@ -46,20 +46,21 @@ Result<HeaderCopy> find_second_copy(const File& file) {
   return HeaderCopy{};
 }
 
-/// Whether `copy` was there before the header of the segment, whose write over it was lost. It may
-/// be that of an older segment in a recycled file. It may also have the right name, if a crash
-/// interrupted an earlier attempt to create the segment. Then only the salt of the batches tells.
-Result<bool> is_stale(const SegmentHeader& copy, const Segment& segment) {
+/// Whether the disk has lost the write over the first copy. `segment.header` is the second copy.
+/// The first may be that of an older segment in a recycled file. It may also have the right name
+/// and another salt, if a crash interrupted an earlier attempt to create the segment.
+Result<bool> is_stale(const SegmentHeader& first, const Segment& segment) {
+  const SegmentHeader& second = segment.header;
   const auto matches_name = [&](const SegmentHeader& header) {
     return segment_name(header.sequence, header.first_index) == segment.name;
   };
-  if (copy == segment.header || !matches_name(segment.header)) return false;
-  if (!matches_name(copy)) return true;
-  const std::uint32_t seed = crc_seed(segment.header);
-  PROA_TRY(const auto batch, find_block(segment, 0, [seed](ByteView block) {
-             return decode_batch_header(block, seed).has_value();
+  if (first == second || !matches_name(second)) return false;
+  if (!matches_name(first)) return true;
+  PROA_TRY(const auto found, find_block(segment, 0, [&, seed = crc_seed(second)](ByteView block) {
+             const auto batch = decode_batch_header(block, seed);
+             return batch && batch->segment == second.sequence;
            }));
-  return batch.has_value();
+  return found.has_value();
 }
 
 Failure corrupt(const Segment& segment, std::uint64_t offset, const std::string& what) {

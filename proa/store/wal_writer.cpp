@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proa/base/checksum.hpp"
+#include "proa/base/random.hpp"
 #include "proa/store/detail/directory.hpp"
 #include "proa/wire/entry_codec.hpp"
 
@@ -28,7 +29,7 @@ WalWriter::WalWriter(FileSystem& files, std::string directory, WalOptions option
       directory_(std::move(directory)),
       options_(options),
       shared_(shared),
-      random_(options.seed) {}
+      seed_(options.seed) {}
 
 Result<LogSummary> WalWriter::open() {
   if (options_.segment_bytes < WalOptions::kSegmentBytesMin ||
@@ -245,7 +246,7 @@ Result<void> WalWriter::begin_segment(std::uint64_t bytes) {
                        .first_batch = tail_.last_batch + 1,
                        .block_bytes = block_bytes_,
                        .data_bytes = data_bytes_,
-                       .salt = random_.next(),
+                       .salt = next_salt(),
                        .previous_chain = tail_.last_chain};
   header.sequence = tail_.segment == nullptr ? 1 : tail_.segment->header.sequence + 1;
   const std::uint64_t needed = std::uint64_t{3} * block_bytes_ + round_up(bytes, block_bytes_);
@@ -282,6 +283,12 @@ Result<void> WalWriter::begin_segment(std::uint64_t bytes) {
   written_end_ = spare.written ? header.data_bytes : 0;
   publish_room();
   return {};
+}
+
+/// A crash may leave a header in a spare file. The next attempt then writes the same one, so it
+/// does no harm if the disk loses that write.
+std::uint64_t WalWriter::next_salt() const {
+  return Random{tail_.segment == nullptr ? seed_ : tail_.segment->header.salt}.next();
 }
 
 Result<SpareSegments::Spare> WalWriter::spare_for(std::uint64_t data_bytes) {

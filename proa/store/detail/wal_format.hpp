@@ -29,7 +29,7 @@ struct SegmentHeader {
   std::uint64_t first_batch = 1;     ///< sequence of the first batch in it
   std::uint32_t block_bytes = 0;     ///< batches begin at multiples of it
   std::uint64_t data_bytes = 0;      ///< headers and batches; the footer follows
-  std::uint64_t salt = 0;            ///< random; starts the CRCs of batch headers and footer
+  std::uint64_t salt = 0;            ///< starts the CRCs of batch headers and footer
   std::uint32_t previous_chain = 0;  ///< chain value of the last batch before this segment
   friend bool operator==(const SegmentHeader&, const SegmentHeader&) = default;
 

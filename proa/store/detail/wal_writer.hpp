@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "proa/base/guarded.hpp"
-#include "proa/base/random.hpp"
 #include "proa/model/log_summary.hpp"
 #include "proa/port/file_system.hpp"
 #include "proa/store/detail/wal_recovery.hpp"
@@ -56,6 +55,7 @@ class WalWriter {
   Result<void> seal();
   Result<void> begin_segment(std::uint64_t bytes);
   Result<SpareSegments::Spare> spare_for(std::uint64_t data_bytes);
+  std::uint64_t next_salt() const;
   Result<void> write_header(File& file, const SegmentHeader& header) const;
   void release_unneeded();
   void publish_room();
@@ -64,7 +64,7 @@ class WalWriter {
   std::string directory_;
   WalOptions options_;
   WalShared& shared_;
-  Random random_;
+  std::uint64_t seed_;
   std::uint32_t block_bytes_ = 0;  ///< of new segments
   std::uint64_t data_bytes_ = 0;   ///< of new normal segments
   LogOutline outline_;
