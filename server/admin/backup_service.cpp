@@ -118,7 +118,7 @@ void BackupService::take_snapshot(CallRespond respond) {
 
 // ---- Backup ----
 
-// The barrier makes sure that this server still leads and has applied every acknowledged write.
+// The barrier makes sure that this server has applied every acknowledged write.
 void BackupService::begin_backup(CallRespond respond) {
   raft_.barrier().then(
       [weak = weak_from_this(), respond = std::move(respond)](Result<LogIndex> reached) mutable {
@@ -166,19 +166,35 @@ void BackupService::open_newest(CallRespond respond) {
 }
 
 /// A restore may have stored the opened snapshot after the barrier. A read index waits until a
-/// majority has that snapshot.
+/// majority has that snapshot, or until this server has refused or replaced it.
 void BackupService::confirm_backup(SharedBytes answer, CallRespond respond) {
-  raft_.read_index().then(
-      [answer = std::move(answer), respond = std::move(respond)](Result<LogIndex> index) mutable {
-        if (!index) return respond(fail(std::move(index).error()));
-        respond(std::move(answer));
-      });
+  CallReader reader{answer};
+  const std::uint64_t id = reader.u64();
+  const LogPosition opened{.term = {reader.u64()}, .index = {reader.u64()}};
+  if (!is_running(id)) return respond(replaced("backup"));
+  runtime_->cancel_timer(backup_timer_);
+  raft_.read_index().then([weak = weak_from_this(), id, opened, answer = std::move(answer),
+                           respond = std::move(respond)](Result<LogIndex> index) mutable {
+    const auto self = weak.lock();
+    if (self == nullptr) return respond(refused(Errc::shutdown, "this server stops"));
+    if (!self->is_running(id)) return respond(replaced("backup"));
+    const LogPosition newest = self->raft_.status().snapshot;
+    if (index && newest.term == opened.term && opened.index <= newest.index) {
+      self->drop_backup_later();
+      return respond(std::move(answer));
+    }
+    self->drop_backup();
+    if (!index) return respond(fail(std::move(index).error()));
+    respond(refused(Errc::busy,
+                    "a restore or a new leader has changed the snapshots while the backup "
+                    "began; repeat the command"));
+  });
 }
 
 void BackupService::read_backup(const SharedBytes& body, CallRespond respond) {
   CallReader reader{body};
   const std::uint64_t id = reader.u64();
-  if (backup_ == nullptr || backup_->id != id) return respond(replaced("backup"));
+  if (!is_running(id)) return respond(replaced("backup"));
   answer_on_lane([](Backup& backup) { return backup.next_piece(); }, std::move(respond));
 }
 
@@ -207,8 +223,7 @@ void BackupService::answer_on_lane(Fn<Result<SharedBytes>(Backup&)> work, CallRe
     runtime->loop().post(
         [weak, id = backup->id, answer = work(*backup), respond = std::move(respond)]() mutable {
           const auto self = weak.lock();
-          if (self != nullptr && self->backup_ != nullptr && self->backup_->id == id)
-            self->drop_backup_later();
+          if (self != nullptr && self->is_running(id)) self->drop_backup_later();
           respond(std::move(answer));
         });
   });

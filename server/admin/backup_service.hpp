@@ -45,6 +45,7 @@ class BackupService : public std::enable_shared_from_this<BackupService> {
   void confirm_backup(SharedBytes answer, CallRespond respond);
   void read_backup(const SharedBytes& body, CallRespond respond);
   void answer_on_lane(Fn<Result<SharedBytes>(Backup&)> work, CallRespond respond);
+  bool is_running(std::uint64_t id) const { return backup_ != nullptr && backup_->id == id; }
   void drop_backup_later();
   void drop_backup();
   Result<SharedBytes> begin_upload(const SharedBytes& body, bool resets_time);

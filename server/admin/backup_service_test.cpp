@@ -33,6 +33,7 @@ class OneSnapshot final : public SnapshotStore {
   }
   bool is_open() const { return file_.use_count() > 1; }
 
+  std::function<LogPosition()> last;
   std::function<void()> on_open;
 
  private:
@@ -49,9 +50,9 @@ class OneSnapshot final : public SnapshotStore {
     std::shared_ptr<int> file_;
     std::size_t left_ = 2 * kPieceBytes;
   };
-  static SnapshotMeta meta() {
+  SnapshotMeta meta() const {
     SnapshotMeta meta;
-    meta.last = {.term = Term{1000}, .index = LogIndex{1000}};  // not older than the leader's
+    meta.last = last();
     meta.size = 2 * kPieceBytes;
     return meta;
   }
@@ -80,6 +81,7 @@ class RunningBackup : public ::testing::Test {
   void SetUp() override {
     cluster.bootstrap_and_start();
     ASSERT_TRUE(cluster.run_for(5s));
+    snapshots->last = [this] { return newest(); };
     client = std::make_unique<CallClient>(runtime, cluster.streams().layer(runtime, {"operator"}),
                                           cluster.server(leader()).address, CallOptions{});
     const Result<SharedBytes> begun = call(CallKind::backup, {});
@@ -93,6 +95,7 @@ class RunningBackup : public ::testing::Test {
   }
 
   std::size_t leader() const { return cluster.leader().value(); }
+  LogPosition newest() const { return cluster.raft(leader())->status().snapshot; }
   Result<SharedBytes> call(CallKind kind, const SharedBytes& body) {
     std::optional<Result<SharedBytes>> answer;
     Fn<void()> task = [&] {
@@ -153,6 +156,24 @@ TEST_F(RunningBackup, IsRefusedIfNoMajorityConfirmsTheLeaderAfterTheSnapshotIsOp
   const Result<SharedBytes> begun = call(CallKind::backup, {});
   ASSERT_FALSE(begun);
   EXPECT_EQ(begun.error().code, Errc::leadership_lost);
+  ASSERT_TRUE(cluster.run_for(1s));
+  EXPECT_FALSE(snapshots->is_open());
+}
+
+TEST_F(RunningBackup, IsRefusedIfTheStateMachineHasNotTakenItsSnapshot) {
+  snapshots->last = [this] { return LogPosition{newest().term, next(newest().index)}; };
+  const Result<SharedBytes> begun = call(CallKind::backup, {});
+  ASSERT_FALSE(begun);
+  EXPECT_EQ(begun.error().code, Errc::busy);
+}
+
+TEST_F(RunningBackup, IsRefusedIfTheSnapshotOfALaterLeaderHasReplacedIt) {
+  snapshots->on_open = [this] {
+    snapshots->last = [this] { return LogPosition{{newest().term.value - 1}, newest().index}; };
+  };
+  const Result<SharedBytes> begun = call(CallKind::backup, {});
+  ASSERT_FALSE(begun);
+  EXPECT_EQ(begun.error().code, Errc::busy);
 }
 
 }  // namespace
