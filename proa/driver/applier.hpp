@@ -73,8 +73,8 @@ class Applier {
     LogIndex last = {};
     bool is_in_doubt = true;  ///< it may be from a user's restore that no majority has
   };
-  /// Restores the state machine from it. The store checks the file again while it is read. After an
-  /// error with Outcome::not_executed the state machine has the state that it had.
+  /// Restores the state machine from `snapshot`. The store checks the file again while it is read.
+  /// After an error with Outcome::not_executed the state machine has the state that it had.
   void restore(std::shared_ptr<SnapshotStore> snapshots, const StoredSnapshot& snapshot,
                Fn<void(Result<void>)> done);
   /// The state machine has everything up to `applied` from a snapshot.

@@ -56,7 +56,8 @@ void SnapshotInstaller::on_stored(Result<std::string> id) {
 void SnapshotInstaller::restore(const std::string& id) {
   install_->had_snapshot = has_snapshot_();
   const LogIndex last = install_->request.snapshot.last.index;
-  // The leader of a restore counts its snapshot as committed, and nothing after it.
+  // The leader of a restore commits an entry after its snapshot only when a majority has that
+  // snapshot. hashicorp/raft sends no commit index.
   const bool is_in_doubt = install_->request.leader_commit <= last;
   around_.applier.restore(
       parts_.snapshots, {.id = id, .last = last, .is_in_doubt = is_in_doubt},

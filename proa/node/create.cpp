@@ -43,14 +43,15 @@ bool may_lack(const Fsm& fsm, LogPosition snapshot, const core::StoredState& sto
   return stored.hard_state.term != Term{} && is_unfinished(snapshot, stored.log.log);
 }
 
-/// A snapshot that is passed over may be from a user's restore that no majority has. A state
-/// machine that has stored it would keep that state, and skip the entries of the cluster.
-Result<void> check_passed_over(const RaftParts& parts, LogIndex used, const EntriesSummary& log) {
+/// A newer snapshot that cannot be read may be from a user's restore that no majority has. A state
+/// machine that has restored it would keep that state, and skip the entries of the cluster.
+Result<void> check_newer_snapshots(const RaftParts& parts, LogIndex used,
+                                   const EntriesSummary& log) {
   PROA_TRY(const std::vector<SnapshotMeta> stored, parts.snapshots->list());
   for (const SnapshotMeta& meta : stored) {
     if (meta.last.index <= used || meta.last.index != parts.fsm->durable_index()) continue;
     if (!is_unfinished(meta.last, log)) continue;
-    return fail(Errc::corrupt, "the state machine has stored snapshot " + meta.id +
+    return fail(Errc::corrupt, "the state machine has restored snapshot " + meta.id +
                                    ", which cannot be read, and the log lacks its last entry" +
                                    kDamageAdvice);
   }
@@ -71,7 +72,7 @@ Result<std::optional<SnapshotMeta>> snapshot_of(const RaftParts& parts,
   PROA_TRY(std::optional<SnapshotMeta> newest,
            restore_newest(*parts.fsm, *parts.snapshots, *parts.config.logger, restored.log.log));
   if (!newest) return newest;
-  PROA_TRY(check_passed_over(parts, newest->last.index, restored.log.log));
+  PROA_TRY(check_newer_snapshots(parts, newest->last.index, restored.log.log));
   driver::report_restore(*parts.config.metrics, runtime.now() - begun);
   return newest;
 }
