@@ -25,11 +25,7 @@ constexpr std::uint64_t kBatchWithoutZeros = std::uint64_t{64} << 10;
 
 WalWriter::WalWriter(FileSystem& files, std::string directory, WalOptions options,
                      WalShared& shared)
-    : files_(files),
-      directory_(std::move(directory)),
-      options_(options),
-      shared_(shared),
-      seed_(options.seed) {}
+    : files_(files), directory_(std::move(directory)), options_(options), shared_(shared) {}
 
 Result<LogSummary> WalWriter::open() {
   if (options_.segment_bytes < WalOptions::kSegmentBytesMin ||
@@ -285,10 +281,10 @@ Result<void> WalWriter::begin_segment(std::uint64_t bytes) {
   return {};
 }
 
-/// A crash may leave a header in a spare file. The next attempt then writes the same one, so it
-/// does no harm if the disk loses that write.
+/// A crash may leave a header in a spare file. Except for the first segment, the next attempt
+/// writes the same one. So it does no harm if the disk loses that write.
 std::uint64_t WalWriter::next_salt() const {
-  return Random{tail_.segment == nullptr ? seed_ : tail_.segment->header.salt}.next();
+  return Random{tail_.segment == nullptr ? options_.seed : tail_.segment->header.salt}.next();
 }
 
 Result<SpareSegments::Spare> WalWriter::spare_for(std::uint64_t data_bytes) {

@@ -64,7 +64,6 @@ class WalWriter {
   std::string directory_;
   WalOptions options_;
   WalShared& shared_;
-  std::uint64_t seed_;
   std::uint32_t block_bytes_ = 0;  ///< of new segments
   std::uint64_t data_bytes_ = 0;   ///< of new normal segments
   LogOutline outline_;
