@@ -5,6 +5,7 @@
 
 #include "proa/testing/harness/fault_phase.hpp"
 #include "proa/testing/harness/server_states.hpp"
+#include "proa/testing/sim/sim_streams.hpp"
 
 namespace proa::testing {
 namespace {
@@ -139,8 +140,18 @@ bool Run::accepts_commands(const std::function<void()>& before_each_slice) {
   return accepts || report_late("no commands are acknowledged");
 }
 
+/// A forwarded change of the members may take long, so its server waits as long as the connection
+/// to the leader seems to last. In a real network the keepalive of TCP ends that wait.
+bool Run::answers_calls() {
+  const auto are_answered = [this] { return open_calls() == 0; };
+  if (run_until(are_answered)) return true;
+  if (!world_.cluster.config.forward_to_leader || clients_.open_attempts() > 0) return false;
+  cluster_.streams().break_half_open();
+  return run_until(are_answered);
+}
+
 bool Run::settle() {
-  if (!run_until([this] { return open_calls() == 0; })) {
+  if (!answers_calls()) {
     return report_late(std::to_string(open_calls()) + " calls are not answered",
                        describe_open_calls());
   }

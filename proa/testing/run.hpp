@@ -66,6 +66,7 @@ class Run {
   bool run_for(Duration duration);
   bool run_until(const std::function<bool()>& reached);
   bool accepts_commands(const std::function<void()>& before_each_slice = {});
+  bool answers_calls();
   bool settle();
   std::size_t open_calls() const;
   std::string describe_open_calls() const;

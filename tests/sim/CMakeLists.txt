@@ -18,6 +18,11 @@ proa_test(oracle
   DEPS    testing
   SOURCES oracle.cpp oracle_test.cpp)
 
+proa_test(half_open_sim
+  LAYER   11
+  DEPS    testing
+  SOURCES half_open_sim_test.cpp oracle.cpp)
+
 proa_test(snapshot_sim
   LAYER   11
   DEPS    testing

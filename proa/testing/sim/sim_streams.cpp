@@ -287,6 +287,14 @@ void SimStreams::vanish(const ServerAddress& address) {
   }
 }
 
+void SimStreams::break_half_open() {
+  for (const auto& weak : connections_) {
+    const auto connection = weak.lock();
+    if (connection == nullptr) continue;
+    if (connection->dead || connection->flows[1].has_gap) break_later(connection);
+  }
+}
+
 void SimStreams::cut(const ServerAddress& from, const ServerAddress& to, StreamCut mode) {
   link(from, to) = {.is_cut = true, .mode = mode};
 }

@@ -48,6 +48,9 @@ class SimStreams {
   std::unique_ptr<StreamLayer> layer(std::shared_ptr<SimRuntime> runtime, ServerAddress address);
   /// The machine loses power. Its peers get no error until they write.
   void vanish(const ServerAddress& address);
+  /// Breaks the connections that have lost bytes or their other end without an error, as the
+  /// keepalive of TCP does.
+  void break_half_open();
 
   void cut(const ServerAddress& from, const ServerAddress& to, StreamCut mode);
   void heal(const ServerAddress& from, const ServerAddress& to);

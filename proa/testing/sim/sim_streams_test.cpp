@@ -174,6 +174,22 @@ TEST_F(Streams, BecomeHalfOpenWhenAMachineLosesPower) {
   EXPECT_EQ(read(*a), "");
 }
 
+TEST_F(Streams, BreakWithoutAWriteOnlyIfTheyAreHalfOpen) {
+  for (const StreamCut mode : {StreamCut::half_open, StreamCut::replies}) {
+    connect();
+    run();
+    streams.break_half_open();
+    run();
+    EXPECT_EQ(read(*a), "");
+    streams.cut({"b"}, {"a"}, mode);
+    write(*b, "lost");
+    streams.heal_all();
+    streams.break_half_open();
+    run();
+    EXPECT_EQ(read(*a), "(gone)");
+  }
+}
+
 TEST_F(Streams, AreRefusedWithoutAListenerAndTimeOutOverACutLink) {
   at_b->stop_listening();
   connect();
