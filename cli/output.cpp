@@ -67,6 +67,8 @@ void put(std::FILE* where, std::string_view text) {
 
 void hint(std::string_view text) { put(stderr, "   hint: " + std::string{text}); }
 
+void warn(std::string_view text) { put(stderr, "warning: " + std::string{text}); }
+
 Exit report(const Error& error) { return report(error, exit_of(error)); }
 
 Exit report(const Error& error, Exit exit) {

@@ -22,6 +22,8 @@ Exit report_change(const Error& error, std::string_view advice);
 /// For an error of ClusterView::find.
 Exit report_not_found(const Error& error);
 void hint(std::string_view text);
+/// Writes `warning: ...` to standard error.
+void warn(std::string_view text);
 /// Whether the user types yes. False, too, without a terminal or another input.
 bool asks_for_yes();
 /// Writes a line to standard output.

@@ -137,6 +137,11 @@ void show_plan(const server::Recovery& recovery, const Configuration& members,
       "if their --cluster names one of its members.");
 }
 
+struct Warnings final : Logger {
+  bool enabled(LogLevel level) const override { return level >= LogLevel::warn; }
+  void log(LogLevel, std::string_view text) override { warn(text); }
+};
+
 Exit recover(const RecoverOptions& options) {
   const auto recovery = server::Recovery::open(options.data);
   if (!recovery) return report(recovery.error());
@@ -167,7 +172,8 @@ Exit recover(const RecoverOptions& options) {
     if (const Exit safe = refuse_unless_stopped(stopped, options, unreached); safe != Exit::ok)
       return safe;
   }
-  if (const auto done = recovery->run(*members); !done) return report(done.error());
+  if (const auto done = recovery->run(*members, std::make_shared<Warnings>()); !done)
+    return report(done.error());
   line("recovered; start it with proa serve as before, with any new addresses in --cluster");
   return Exit::ok;
 }

@@ -253,7 +253,7 @@ TEST_F(DriverInstalls, AreCancelledWhenTheServerStops) {
   runtime->run_on_loop(close);
   driver = nullptr;
   settle();
-  EXPECT_EQ(journal.take(), "left failed");
+  EXPECT_EQ(journal.take(), "left failed save");  // it saves where the log ends
   EXPECT_TRUE(state->stopped().has_value());
   EXPECT_EQ(stored(), 0U);
 }

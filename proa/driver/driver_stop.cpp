@@ -116,7 +116,8 @@ void Driver::stop() {
     forwarders_->commands.stop();
     forwarders_->calls.stop();
   }
-  writer_.stop();
+  const LogIndex durable = core_.durable_index();
+  writer_.stop({.term = core_.term_at(durable).value_or(Term{}), .index = durable});
   snapshot_taker_.stop(shutdown_error(Outcome::unknown), parts_.config.shutdown_snapshot_wait);
   installer_.stop();
   user_restore_.stop();

@@ -7,6 +7,7 @@
 
 #include "proa/base/checksum.hpp"
 #include "proa/base/detail/byte_order.hpp"
+#include "proa/core/term_index.hpp"
 #include "proa/model/damage_advice.hpp"
 #include "proa/wire/configuration_codec.hpp"
 
@@ -23,13 +24,13 @@ KeyValue text(const char* key, std::string_view value) {
   return {.key = key, .value = SharedBytes::copy_of(value)};
 }
 
-KeyValue floor(const std::optional<LogPosition>& position) {
+KeyValue term_and_index(const char* key, const std::optional<LogPosition>& position) {
   std::string bytes;
   if (position) {
     bytes += text_of(big_endian(position->term.value));
     bytes += text_of(big_endian(position->index.value));
   }
-  return {.key = kRepairFloorKey, .value = SharedBytes::take(std::move(bytes))};
+  return {.key = key, .value = SharedBytes::take(std::move(bytes))};
 }
 
 Failure malformed(const char* key, std::size_t size) {
@@ -50,10 +51,10 @@ Result<std::string> load_text(const StableStore& store, const char* key) {
   return value ? std::string{text_of(*value)} : std::string{};
 }
 
-Result<std::optional<LogPosition>> load_floor(const StableStore& store) {
-  PROA_TRY(const std::optional<SharedBytes> value, store.get(kRepairFloorKey));
+Result<std::optional<LogPosition>> load_position(const StableStore& store, const char* key) {
+  PROA_TRY(const std::optional<SharedBytes> value, store.get(key));
   if (!value || value->empty()) return std::optional<LogPosition>{};
-  if (value->size() != 2 * kNumberBytes) return malformed(kRepairFloorKey, value->size());
+  if (value->size() != 2 * kNumberBytes) return malformed(key, value->size());
   return std::optional{LogPosition{.term = {from_big_endian(value->view().first(kNumberBytes))},
                                    .index = {from_big_endian(value->view().last(kNumberBytes))}}};
 }
@@ -63,7 +64,7 @@ Result<std::optional<LogPosition>> load_floor(const StableStore& store) {
 Result<void> save(StableStore& store, const HardState& state) {
   std::vector<KeyValue> values;
   values.push_back(number(kCurrentTermKey, state.term.value));
-  values.push_back(floor(state.repair_floor));
+  values.push_back(term_and_index(kRepairFloorKey, state.repair_floor));
   values.push_back(number(kCatchUpKey, state.catch_up_to.value));
   if (state.vote) {
     values.push_back(number(kLastVoteTermKey, state.term.value));
@@ -77,7 +78,7 @@ Result<void> save(StableStore& store, const HardState& state) {
 Result<HardState> load_hard_state(const StableStore& store) {
   PROA_TRY(const std::uint64_t term, load_number(store, kCurrentTermKey));
   PROA_TRY(const std::uint64_t vote_term, load_number(store, kLastVoteTermKey));
-  PROA_TRY(std::optional<LogPosition> repair_floor, load_floor(store));
+  PROA_TRY(std::optional<LogPosition> repair_floor, load_position(store, kRepairFloorKey));
   PROA_TRY(const std::uint64_t cluster, load_number(store, kClusterKey));
   PROA_TRY(const std::uint64_t catch_up_to, load_number(store, kCatchUpKey));
   HardState state{.term = {term},
@@ -176,6 +177,29 @@ Result<void> note_log(StableStore& store) {
   PROA_TRY(const std::uint64_t begun, load_number(store, kLogBegunKey));
   if (begun != 0) return {};
   return store.set(std::array{number(kLogBegunKey, 1)});
+}
+
+Result<void> note_log_end(StableStore& store, LogPosition last) {
+  return store.set(std::array{term_and_index(kLogEndKey, last)});
+}
+
+/// A later term is enough, as in an election: an older release keeps the note when it runs the
+/// server.
+Result<std::optional<std::string>> loss_since_stop(const StableStore& store, const LogSummary& log,
+                                                   const std::optional<SnapshotMeta>& snapshot) {
+  PROA_TRY(const std::optional<LogPosition> noted, load_position(store, kLogEndKey));
+  LogPosition last = snapshot ? snapshot->last : LogPosition{};
+  if (!log.log.entries.empty()) last = std::max(last, core::TermIndex{log.log}.last());
+  if (!noted || *noted <= last || log.rot_cut) return std::optional<std::string>{};
+  return std::optional{"the log ended at " + to_string(*noted) +
+                       " (term/index) when this server stopped, and now ends at " +
+                       to_string(last) + ": entries that it acknowledged may be damaged or lost"};
+}
+
+Result<void> forget_log_end(StableStore& store) {
+  PROA_TRY(const std::optional<LogPosition> noted, load_position(store, kLogEndKey));
+  if (!noted) return {};
+  return store.set(std::array{term_and_index(kLogEndKey, std::nullopt)});
 }
 
 }  // namespace proa::driver

@@ -3,6 +3,7 @@
 #include "proa/model/configuration.hpp"
 #include "proa/model/hard_state.hpp"
 #include "proa/model/log_summary.hpp"
+#include "proa/model/snapshot_meta.hpp"
 #include "proa/port/stable_store.hpp"
 
 namespace proa::driver {
@@ -22,6 +23,7 @@ inline constexpr const char* kRecoveredAtKey = "ProaRecoveredAt";
 inline constexpr const char* kRecoveredFromKey = "ProaRecoveredFrom";
 inline constexpr const char* kRecoveringKey = "ProaRecovering";
 inline constexpr const char* kLogBegunKey = "ProaLogBegun";
+inline constexpr const char* kLogEndKey = "ProaLogEnd";
 
 /// Saves the whole state in one atomic step.
 Result<void> save(StableStore& store, const HardState& state);
@@ -58,5 +60,14 @@ Result<void> note_log(StableStore& store);
 /// Errors: corrupt, if note_log() was called but the log was never written to. Then the log was
 /// lost or replaced.
 Result<void> check_log(const StableStore& store, const LogSummary& log);
+
+/// Notes the last durable entry of a server that stops. A log store cannot tell damage at its end
+/// from a write that a crash has interrupted.
+Result<void> note_log_end(StableStore& store, LogPosition last);
+/// Describes the loss if both `log` and `snapshot` end before the noted entry.
+Result<std::optional<std::string>> loss_since_stop(const StableStore& store, const LogSummary& log,
+                                                   const std::optional<SnapshotMeta>& snapshot);
+/// Call it before the log changes: a leader may replace the noted entry by one of an older term.
+Result<void> forget_log_end(StableStore& store);
 
 }  // namespace proa::driver

@@ -4,6 +4,7 @@
 
 #include "proa/core/limits.hpp"
 #include "proa/driver/hard_state.hpp"
+#include "proa/driver/log.hpp"
 
 namespace proa::driver {
 namespace {
@@ -146,6 +147,19 @@ void LogWriter::failed(Error error) {
   if (std::exchange(failed_, true)) return;
   waiting_.clear();
   around_.turn.stop_after(std::move(error));
+}
+
+void LogWriter::stop(LogPosition durable) {
+  lifetime_.end();
+  if (failed_ || durable.index == LogIndex{}) return;
+  around_.log_lane.post([parts = parts_, durable] {
+    const Result<void> noted = note_log_end(*parts->stable, durable);
+    if (noted) return;
+    log(*parts->logger, LogLevel::warn,
+        "cannot note where the log ends, so the next start cannot tell damage there from an "
+        "interrupted write; check the disk: " +
+            to_string(noted.error()));
+  });
 }
 
 void LogWriter::truncate_prefix(LogIndex last_removed) {

@@ -77,6 +77,15 @@ Result<std::optional<SnapshotMeta>> snapshot_of(const RaftParts& parts,
   return newest;
 }
 
+Result<void> check_log_end(const StableStore& stable, const core::StoredState& stored) {
+  PROA_TRY(const std::optional<std::string> loss,
+           driver::loss_since_stop(stable, stored.log, stored.snapshot));
+  if (!loss) return {};
+  return fail(Errc::corrupt,
+              *loss + kDamageAdvice +
+                  ". If no better data is left, a recovery from this server accepts the loss");
+}
+
 /// Reads the state from disk and restores the newest snapshot into the state machine.
 Result<core::StoredState> recover(const RaftParts& parts) {
   PROA_TRY(parts.stable->open());
@@ -92,6 +101,8 @@ Result<core::StoredState> recover(const RaftParts& parts) {
     parts.config.metrics->set_gauge(metric::kSnapshotBytes, metric_value(restored.snapshot->size));
   }
   PROA_TRY(core::check(restored));
+  PROA_TRY(check_log_end(*parts.stable, restored));
+  PROA_TRY(driver::forget_log_end(*parts.stable));
   const bool has_data = !driver::is_untouched(restored.log) || restored.snapshot;
   PROA_TRY(driver::settle_cluster(*parts.stable, restored.hard_state, has_data));
   if (has_data && restored.hard_state.cluster == ClusterId{}) {

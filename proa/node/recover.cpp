@@ -7,6 +7,7 @@
 #include "proa/core/term_index.hpp"
 #include "proa/driver/fsm_snapshot.hpp"
 #include "proa/driver/hard_state.hpp"
+#include "proa/driver/log.hpp"
 #include "proa/model/replaced_log.hpp"
 #include "proa/node/detail/find_cluster.hpp"
 #include "proa/node/detail/fsm_guard.hpp"
@@ -112,6 +113,10 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
   PROA_TRY(driver::check_log(stores.stable, log));
   PROA_TRY(const std::optional<SnapshotMeta> snapshot,
            restore_newest(guarded, stores.snapshots, *config.logger, log.log));
+  PROA_TRY(const std::optional<std::string> loss,
+           driver::loss_since_stop(stores.stable, log, snapshot));
+  if (loss)
+    driver::log(*config.logger, LogLevel::warn, *loss + "; the recovery goes on without them");
   PROA_TRY(const LogPosition last, apply_log(guarded, stores, log, snapshot, config));
   PROA_TRY(const ClusterId cluster, cluster_in(snapshot, stores, log));
   // As in hashicorp/raft the configuration gets index 1. No entry that remains contradicts it.
@@ -120,6 +125,7 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
                   .configuration = {.configuration = configuration, .index = {1}},
                   .cluster = cluster}));
   PROA_TRY(settle_hard_state(stores.stable, last.term));
+  PROA_TRY(driver::forget_log_end(stores.stable));
   PROA_TRY(stores.logs.write({.restart_after = last}));
   return driver::end_recovery(stores.stable);
 }

@@ -1,5 +1,7 @@
 #include "server/process/recovery.hpp"
 
+#include <utility>
+
 #include "kv/store.hpp"
 #include "proa/node/recover.hpp"
 #include "server/process/data_directory.hpp"
@@ -51,7 +53,7 @@ Result<Recovery> Recovery::open(const std::string& data) {
   return recovery;
 }
 
-Result<void> Recovery::run(const Configuration& servers) const {
+Result<void> Recovery::run(const Configuration& servers, std::shared_ptr<Logger> logger) const {
   PROA_TRY(const StoredState now, inspect_storage(make_file_system(TestDisk::real), data_));
   if (now.last != stored_.last) {
     return refused(Errc::busy,
@@ -62,6 +64,7 @@ Result<void> Recovery::run(const Configuration& servers) const {
   const Storage& storage = directory->storage();
   Config config;
   config.local_id = id();
+  config.logger = std::move(logger);
   kv::Store store;
   PROA_TRY(recover_cluster(
       config, store,

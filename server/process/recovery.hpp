@@ -1,7 +1,9 @@
 #pragma once
 
+#include <memory>
 #include <string>
 
+#include "proa/base/logger.hpp"
 #include "proa/model/configuration.hpp"
 #include "proa/store/storage.hpp"
 #include "server/admin/identity.hpp"
@@ -27,7 +29,8 @@ class Recovery {
   /// Commits everything in the log and makes `servers` the members. If they are several, each needs
   /// the same call. Can be repeated if it was interrupted. Errors: those of DataDirectory::open and
   /// recover_cluster; busy, the data has changed since open().
-  Result<void> run(const Configuration& servers) const;
+  Result<void> run(const Configuration& servers,
+                   std::shared_ptr<Logger> logger = std::make_shared<NullLogger>()) const;
 
  private:
   std::string data_ = {};

@@ -1,0 +1,134 @@
+// Goal: a server that has stopped in order does not start with a log that has lost its end since.
+
+#include "proa/driver/hard_state.hpp"
+#include "proa/driver/scripted_test.hpp"
+#include "proa/driver/test_support.hpp"
+#include "proa/node/detail/memory_servers_test.hpp"
+#include "proa/node/recover.hpp"
+
+namespace proa {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct LogEnd : MemoryServers {
+  LogEnd() {
+    logger->is_enabled = true;
+    nodes["a"].config.logger = logger;
+  }
+  LogIndex last() { return nodes["a"].logs->open()->log.entries.last; }
+  void lose_last_entry() { ASSERT_TRUE(nodes["a"].logs->write({.truncate_from = last()})); }
+  Result<std::unique_ptr<Raft>> create(std::shared_ptr<StableStore> stable) {
+    const Node& node = nodes["a"];
+    return Raft::create(node.config, node.fsm, node.logs, std::move(stable), node.snapshots,
+                        std::make_shared<DirectTransport>(
+                            network, new_runtime(), DirectTransportOptions{.address = {"a"}}));
+  }
+  void expect_refusal() {
+    const auto raft = create(nodes["a"].stable);
+    ASSERT_FALSE(raft);
+    EXPECT_EQ(raft.error().code, Errc::corrupt);
+    EXPECT_NE(raft.error().detail.find("when this server stopped"), std::string::npos)
+        << raft.error().detail;
+  }
+  bool has_logged(const std::string& part) const {
+    return std::ranges::any_of(logger->lines, [&](const std::string& line) {
+      return line.find(part) != std::string::npos;
+    });
+  }
+
+  std::shared_ptr<driver::RecordingLogger> logger = std::make_shared<driver::RecordingLogger>();
+};
+
+TEST_F(LogEnd, IsMissedByEveryStartAfterAShutdown) {
+  found("a");
+  write("x");
+  ASSERT_TRUE(await(nodes["a"].raft->shutdown()));
+  lose_last_entry();
+  expect_refusal();
+  stop("a");
+  expect_refusal();
+}
+
+TEST_F(LogEnd, IsMissedByAFollowerAfterItsDestruction) {
+  nodes["a"].config.election_timeout = nodes["a"].config.heartbeat_timeout = 30s;
+  found("abc");
+  write("x");
+  ASSERT_TRUE(all_hold("x"));
+  ASSERT_EQ(nodes["a"].raft->status().role, Role::follower);
+  stop("a");
+  lose_last_entry();
+  expect_refusal();
+}
+
+// The lost batch had replaced these entries.
+TEST_F(LogEnd, IsMissedInALongerLogOfAnOlderTerm) {
+  found("a");
+  write("x");
+  stop("a");
+  ASSERT_TRUE(nodes["a"].logs->write(
+      {.truncate_from = LogIndex{2}, .entries = driver::entries_at(2, {1, 1, 1, 1, 1})}));
+  expect_refusal();
+}
+
+TEST_F(LogEnd, MayBeInASnapshot) {
+  found("a");
+  write("x");
+  ASSERT_TRUE(await(nodes["a"].raft->snapshot()));
+  stop("a");
+  lose_last_entry();
+  start("a");
+  EXPECT_TRUE(all_hold("x"));
+}
+
+// A crash may come after a leader has replaced the entry.
+TEST_F(LogEnd, IsForgottenByAStart) {
+  found("a");
+  write("x");
+  stop("a");
+  start("a");
+  runtimes.back()->kill();
+  stop("a");
+  lose_last_entry();
+  EXPECT_TRUE(create(nodes["a"].stable));
+}
+
+TEST_F(LogEnd, IsGivenUpByARecoveryWithAWarning) {
+  found("a");
+  write("x");
+  write("y");
+  stop("a");
+  lose_last_entry();
+  TextFsm fsm;
+  ASSERT_TRUE(recover_cluster(nodes["a"].config, fsm, nodes["a"].stores(), voters("a")));
+  EXPECT_TRUE(has_logged("the recovery goes on without them"));
+  start("a");
+  EXPECT_TRUE(all_hold("x"));
+}
+
+TEST_F(LogEnd, ThatCannotBeNotedGivesAWarning) {
+  struct FailingStable final : StableStore {
+    Result<void> open() override { return {}; }
+    Result<std::optional<SharedBytes>> get(std::string_view key) const override {
+      return inner->get(key);
+    }
+    Result<void> set(std::span<const KeyValue> values) override {
+      if (fails) return fail(Errc::io_error, "input/output error");
+      return inner->set(values);
+    }
+    std::shared_ptr<StableStore> inner;
+    bool fails = false;
+  };
+  found("a");
+  stop("a");
+  const auto stable = std::make_shared<FailingStable>();
+  stable->inner = nodes["a"].stable;
+  const auto raft = create(stable);
+  ASSERT_TRUE(raft);
+  stable->fails = true;
+  EXPECT_TRUE(await((*raft)->shutdown()));
+  EXPECT_TRUE(has_logged("input/output error"));
+}
+
+}  // namespace
+}  // namespace proa

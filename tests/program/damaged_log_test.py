@@ -1,0 +1,61 @@
+#!/usr/bin/env python3
+"""A server whose log has lost its end while the server was stopped.
+
+    damaged_log_test.py PROGRAM [unittest arguments]
+"""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from servers import WAIT, Cluster
+
+PROGRAM = ""
+LAST = "the last value"
+
+
+class DamagedLog(unittest.TestCase):
+    def setUp(self) -> None:
+        directory = tempfile.TemporaryDirectory(prefix="proa-test-")
+        self.addCleanup(directory.cleanup)
+        self.cluster = Cluster(PROGRAM, directory.name, 1)
+        self.addCleanup(self.cluster.close)
+        self.cluster.start_all()
+        client = self.cluster.client(self.cluster.wait_leader())
+        self.assertEqual(client("SET", "k", "first"), "OK")
+        self.assertEqual(client("SET", "k", LAST), "OK")
+        self.assertEqual(self.cluster.stop("n1"), 0)
+        self.data: pathlib.Path = self.cluster.member("n1").data
+        [self.segment] = self.data.glob("log/*.wal")
+        self.place = self.segment.read_bytes().index(LAST.encode())
+
+    def expect_refusal(self) -> None:
+        server = self.cluster.start("n1")
+        server.wait_line("when this server stopped")
+        self.assertEqual(server.wait_exit(), 1)
+        self.cluster.kill("n1")
+
+    def test_a_damaged_last_batch_is_refused_until_a_recovery(self) -> None:
+        with self.segment.open("r+b") as file:
+            file.seek(self.place)
+            file.write(b"T")
+        self.expect_refusal()
+        self.expect_refusal()
+        done = subprocess.run([PROGRAM, "recover", self.data, "--yes"], capture_output=True, text=True,
+                              timeout=WAIT, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("the recovery goes on without them", done.stderr)
+        self.cluster.start_all()
+        self.assertEqual(self.cluster.client(self.cluster.wait_leader())("GET", "k"), "first")
+
+    def test_a_segment_that_is_cut_short_is_refused(self) -> None:
+        os.truncate(self.segment, self.place // 4096 * 4096)
+        self.expect_refusal()
+
+
+if __name__ == "__main__":
+    PROGRAM = sys.argv.pop(1)
+    unittest.main(verbosity=2)
