@@ -74,17 +74,17 @@ void UserRestore::install(const core::RestoreOrder& order) {
                           });
 }
 
-/// A change of the members has its effect, and so may a command for a later leader.
+/// A change of the members has its effect. So may a command: followers may have its entry, and the
+/// snapshot may never reach a majority.
 void UserRestore::on_restored(const core::RestoreOrder& order, const std::string& id) {
   log(*parts_.logger, LogLevel::warn,
       "the state of the cluster is replaced by a restored snapshot, now " + id);
-  Error aborted{
-      .code = Errc::aborted_by_restore,
-      .outcome = Outcome::unknown,
-      .detail = "a restored snapshot has replaced the state that the command would have changed"};
-  around_.callers.fail_entries_up_to(order.configuration.index, aborted);
-  if (still_leads(order)) aborted.outcome = Outcome::not_executed;
-  around_.callers.fail_entries_up_to(order.last.index, aborted);
+  around_.callers.fail_entries_up_to(
+      order.last.index,
+      {.code = Errc::aborted_by_restore,
+       .outcome = Outcome::unknown,
+       .detail = "a restored snapshot replaces the state that the command changes; if that restore "
+                 "fails, the command may keep its effect"});
   around_.callers.applied_up_to(order.last.index);
   if (running_ && running_->id == order.id) running_->copier->remove_old();
   around_.turn.step(core::RestoreEnded{.id = order.id});

@@ -101,7 +101,7 @@ TEST_F(UserRestoreOfALeader, FailsTheCallersWhoseCommandsTheStateReplaces) {
   add_entry(3, "command");
   start(10);
   copy_and_restore();
-  EXPECT_EQ(answered(), "change:aborted_by_restore? command:aborted_by_restore");
+  EXPECT_EQ(answered(), "change:aborted_by_restore? command:aborted_by_restore?");
 }
 
 TEST_F(UserRestoreOfALeader, KeepsTheCallersIfTheStateMachineRefusesTheState) {

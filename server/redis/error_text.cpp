@@ -16,7 +16,6 @@ std::string text_of_refusal(const Error& error) {
     case Errc::leadership_transfer_in_progress:
     case Errc::leadership_lost:
     case Errc::deadline:
-    case Errc::aborted_by_restore:
       return "TRYAGAIN not executed: " + detail;
     case Errc::command_too_large:
     case Errc::invalid_config:

@@ -99,8 +99,6 @@ void Oracle::restore_stored(const Appended& state, LogIndex last) {
   Restore& restore = restores_.at(state.count);
   restore.index = last;
   restore.newest_attempt = {attempts()};
-  restored_up_to_ = std::max(restored_up_to_, last);
-  replaced_up_to(restored_up_to_);
 }
 
 void Oracle::restore_acknowledged(const Appended& state) {

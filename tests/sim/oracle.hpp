@@ -74,7 +74,6 @@ class Oracle : public testing::CommandChecker {
   std::unordered_set<std::uint64_t> chains_{0};  ///< of the states after the steps
   std::map<std::uint64_t, Restore> restores_;    ///< by the number of commands
   std::uint64_t count_max_ = 0;                  ///< of all states
-  LogIndex restored_up_to_ = {};
 };
 
 /// Appends every command to a list, of which it keeps the length and a hash. Snapshots carry filler

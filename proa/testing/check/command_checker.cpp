@@ -32,14 +32,12 @@ void CommandChecker::failed(AttemptId attempt, const Error& error) {
   }
   ++refused_;
   attempts_[attempt.value].refusal = to_string(error);
-  attempts_[attempt.value].aborted_by_restore = error.code == Errc::aborted_by_restore;
   check_refusal(attempt);
 }
 
 void CommandChecker::check_refusal(AttemptId attempt) const {
   const Attempt& found = attempts_[attempt.value];
   if (found.refusal.empty() || found.applied_at == LogIndex{}) return;
-  if (found.aborted_by_restore && found.applied_at <= replaced_up_to_) return;
   violated_("not executed: " + describe_(attempt) + " failed with " + found.refusal +
             ", but it was applied at " + to_string(found.applied_at));
 }

@@ -36,9 +36,8 @@ class CommandChecker {
   void failed(AttemptId attempt, const Error& error);
   /// A state machine applies the command. Attempt 0: it came from no client of this checker.
   void applied(AttemptId attempt, LogIndex index);
-  /// A user's restore replaced everything up to `last`. Commands up to there that failed with
-  /// `aborted_by_restore` may have been applied before.
-  void replaced_up_to(LogIndex last) { replaced_up_to_ = last; }
+  [[deprecated("not needed: the outcome of aborted_by_restore is unknown")]] void replaced_up_to(
+      LogIndex /*last*/) {}
 
   /// What a linearizable read that begins at this moment must see (thesis §6.4): every acknowledged
   /// command, and everything that an earlier read returned.
@@ -68,7 +67,6 @@ class CommandChecker {
     LogIndex applied_at = {};
     LogIndex acknowledged_at = {};
     std::string refusal = {};  ///< the error that said that the command was not executed
-    bool aborted_by_restore = false;
   };
   struct Command {
     LogIndex index = {};
@@ -81,7 +79,6 @@ class CommandChecker {
   Describe describe_;
   std::vector<Attempt> attempts_{1};  ///< by number; 0 is none
   std::vector<Command> commands_;     ///< applied by any server, in the order of the log
-  LogIndex replaced_up_to_ = {};
   std::uint64_t known_ = 0;
   std::uint64_t acknowledged_ = 0;
   std::uint64_t refused_ = 0;

@@ -54,20 +54,6 @@ TEST_F(CommandCheckerTest, ReportsAnAppliedCommandThatFailedAsNotExecuted) {
   EXPECT_TRUE(found.starts_with("not executed: \"late\" failed")) << found;
 }
 
-// Servers may apply a command that is committed and then replaced by a user's restore.
-TEST_F(CommandCheckerTest, AcceptsAnAbortedCommandThatWasAppliedBeforeTheRestore) {
-  const Error aborted{.code = Errc::aborted_by_restore, .outcome = Outcome::not_executed};
-  const AttemptId before = send("before");
-  checker.replaced_up_to(LogIndex{5});
-  checker.failed(before, aborted);
-  checker.applied(before, LogIndex{5});
-  EXPECT_EQ(found, "");
-  const AttemptId after = send("after");
-  checker.failed(after, aborted);
-  checker.applied(after, LogIndex{6});
-  EXPECT_TRUE(found.starts_with("not executed: \"after\" failed")) << found;
-}
-
 TEST_F(CommandCheckerTest, AcceptsBothResultsOfACommandWhoseOutcomeIsUnknown) {
   const AttemptId attempt = send("a");
   checker.failed(attempt, {.code = Errc::leadership_lost, .outcome = Outcome::unknown});
