@@ -55,6 +55,10 @@ void CampaignFaults::inject() {
   const std::size_t victim =
       random_.percent(60) && leader ? *leader : random_.below(cluster_.size());
   if (random_.percent(20)) return transfer(victim);
+  hit(victim);
+}
+
+void CampaignFaults::hit(std::size_t victim) {
   const Group victims = minority_with(victim);
   if (random_.percent(40)) return crash(victims);
   if (random_.percent(40)) return pause(victims);

@@ -21,6 +21,8 @@ class CampaignFaults {
 
   void start();
   void stop() { is_stopped_ = true; }  ///< makes no more; those that have begun go on
+  void hit(
+      std::size_t victim);  ///< with a crash, a pause or cut links, perhaps with another server
   const WallClocks& clocks() const { return clocks_; }
 
  private:

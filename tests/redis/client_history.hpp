@@ -23,6 +23,8 @@ class ClientHistory {
   /// writes, so that a later read of a refused write is a violation.
   RequestResult add(testing::Operation operation, const std::optional<resp::ClientReply>& reply,
                     Instant answered);
+  /// Adds an operation that is no request of a client.
+  void add(const testing::Operation& operation) { keys_[operation.key].push_back(operation); }
 
   /// Whether a request that changed the key was sent after `from` and answered before `until`.
   bool has_change(const std::string& key, Instant from, Instant until) const;

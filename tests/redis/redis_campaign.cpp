@@ -12,6 +12,7 @@
 #include "kv/store.hpp"
 #include "proa/testing/check/memory_snapshot.hpp"
 #include "tests/redis/campaign_faults.hpp"
+#include "tests/redis/campaign_restores.hpp"
 #include "tests/redis/client_history.hpp"
 #include "tests/redis/expiring_key_model.hpp"
 #include "tests/redis/requests.hpp"
@@ -33,7 +34,7 @@ constexpr std::size_t kFirstReader = 6;
 /// For each key.
 constexpr std::array kKeyUses = {KeyUse::plain,  KeyUse::plain,    KeyUse::value,
                                  KeyUse::number, KeyUse::expiring, KeyUse::expiring};
-constexpr std::size_t kKeys = kKeyUses.size();
+constexpr std::size_t kKeysThatLast = 4;
 constexpr Duration kFaultPhase = 60s;
 constexpr Duration kSettle = 30s;
 constexpr Duration kCatchUp = 1s;    ///< several heartbeats
@@ -79,6 +80,12 @@ testing::SimClusterOptions cluster_options(Random& random) {
 }
 
 std::string name_of(std::size_t key) { return "key" + std::to_string(key); }
+std::vector<std::string> names_of(std::size_t keys) {
+  std::vector<std::string> names(keys);
+  for (std::size_t key = 0; key < keys; ++key)
+    names[key] = name_of(key);
+  return names;
+}
 std::size_t key_of(const std::string& name) { return static_cast<std::size_t>(name.back() - '0'); }
 KeyUse use_of(const std::string& name) { return kKeyUses[key_of(name)]; }
 
@@ -90,8 +97,12 @@ std::uint64_t watch_percent(KeyUse use) {
 
 class Campaign {
  public:
-  explicit Campaign(std::uint64_t seed)
-      : random_(seed), cluster_(cluster_options(random_)), faults_(cluster_, random_, tally_) {
+  Campaign(std::uint64_t seed, bool restores)
+      : keys_(restores ? kKeysThatLast : kKeyUses.size()),
+        random_(seed),
+        cluster_(cluster_options(random_)),
+        faults_(cluster_, random_, tally_) {
+    if (restores) restores_.emplace(cluster_, random_, faults_, names_of(keys_));
     for (std::size_t i = 0; i < kClients; ++i) {
       clients_.push_back(std::make_unique<SimClient>(cluster_.scheduler(), cluster_.streams(),
                                                      "client" + std::to_string(i), random_.next()));
@@ -106,8 +117,10 @@ class Campaign {
     for (std::size_t i = 0; i < kClients; ++i)
       think(i);
     faults_.start();
+    if (restores_) restores_->start();
     bool good = cluster_.run_for(kFaultPhase);
     if (good) good = settle();
+    if (restores_) restores_->report(history_, tally_);
     CampaignReport report{.tally = tally_, .trace_hash = cluster_.trace_hash()};
     report.tally.seeds = 1;
     report.tally.leader_crashes = cluster_.counters().leader_crashes;
@@ -156,14 +169,14 @@ class Campaign {
   void act(std::size_t client) {
     if (is_settling_ || clients_[client]->busy()) return;
     const std::size_t server = server_for(client);
-    const std::size_t key = random_.below(kKeys);
+    const std::size_t key = random_.below(keys_);
     if (cluster_.leader() != server) ++tally_.through_followers;
     if (client >= kFirstReader) return ask(client, server, {read_of(name_of(key))});
     if (random_.percent(watch_percent(kKeyUses[key]))) return watch(client, server, name_of(key));
     if (random_.percent(10)) {
       return ask(client, server, std::vector<Request>(kPipelineMax, read_of(name_of(key))));
     }
-    if (random_.percent(5)) return read_in_transaction(client, server, {key, random_.below(kKeys)});
+    if (random_.percent(5)) return read_in_transaction(client, server, {key, random_.below(keys_)});
     std::vector<Request> pipeline{draw(key)};
     while (random_.percent(30) && pipeline.size() < kPipelineMax)
       pipeline.push_back(draw(key));
@@ -278,6 +291,7 @@ class Campaign {
   /// Also a key that was set and deleted again has changed, which the judge cannot see.
   void check_watched(const Operation& operation, Instant watched) {
     ++tally_.watched;
+    if (restores_ && restores_->may_have_run_since(watched)) return;  // see docs/redis.md
     if (!history_.has_change(operation.key, watched, operation.called)) return;
     cluster_.invariants().violated("a transaction was executed although " + operation.key +
                                    " had changed since WATCH");
@@ -329,6 +343,7 @@ class Campaign {
   bool settle() {
     is_settling_ = true;
     faults_.stop();
+    if (restores_) restores_->stop();
     if (!cluster_.run_for(kSettle)) return false;
     cluster_.heal_links();
     testing::SimNetworkOptions network = cluster_.network_options();
@@ -338,8 +353,16 @@ class Campaign {
     for (std::size_t server = 0; server < cluster_.size(); ++server)
       cluster_.start(server);
     if (!cluster_.run_for(kSettle)) return false;
+    if (restores_) {  // as the manual asks after an interrupted one
+      restores_->restore();
+      if (!cluster_.run_for(kSettle)) return false;
+      if (!restores_->is_last_acknowledged()) {
+        ++tally_.stuck;
+        return true;
+      }
+    }
     for (std::size_t server = 0; server < cluster_.size(); ++server) {
-      for (std::size_t key = 0; key < kKeys; ++key) {
+      for (std::size_t key = 0; key < keys_; ++key) {
         if (!is_served(server, read_of(name_of(key)))) return false;
       }
       const std::string value = "v" + std::to_string(++values_);
@@ -385,11 +408,13 @@ class Campaign {
     return false;
   }
 
+  std::size_t keys_;  ///< in use
   Random random_;
   SimCluster cluster_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   CampaignTally tally_ = {};
   CampaignFaults faults_;
+  std::optional<CampaignRestores> restores_;
   ClientHistory history_;
   ClientHistory expiring_;                     ///< of keys with KeyUse::expiring
   std::map<std::string, Duration> lifetimes_;  ///< by the name of the deadline
@@ -420,8 +445,13 @@ void CampaignTally::add(const CampaignTally& other) {
   expired += other.expired;
   clock_steps += other.clock_steps;
   watched += other.watched;
+  restores += other.restores;
+  restores_interrupted += other.restores_interrupted;
+  stuck += other.stuck;
 }
 
-CampaignReport run_campaign(std::uint64_t seed) { return Campaign{seed}.run(); }
+CampaignReport run_campaign(std::uint64_t seed, bool restores) {
+  return Campaign{seed, restores}.run();
+}
 
 }  // namespace proa::redis

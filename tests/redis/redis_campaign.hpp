@@ -30,7 +30,10 @@ struct CampaignTally {
   std::uint64_t deadlines = 0;           ///< given to keys, acknowledged
   std::uint64_t expired = 0;             ///< reads that found no key, of keys with deadlines
   std::uint64_t clock_steps = 0;
-  std::uint64_t watched = 0;  ///< transactions that were executed after WATCH
+  std::uint64_t watched = 0;   ///< transactions that were executed after WATCH
+  std::uint64_t restores = 0;  ///< acknowledged
+  std::uint64_t restores_interrupted = 0;
+  std::uint64_t stuck = 0;  ///< seeds whose cluster takes no restore at the end
 
   void add(const CampaignTally& other);
 };
@@ -48,7 +51,8 @@ struct CampaignReport {
 /// (proa/testing/check/linearizability.hpp), and a write that was not executed according to its
 /// reply must never be read. Some keys expire, see ExpiringKeyModel. In half of the seeds the wall
 /// clocks of the servers are up to 3 s ahead or behind, and step by up to 6 s. At the end the
-/// snapshots of all servers must be equal.
-CampaignReport run_campaign(std::uint64_t seed);
+/// snapshots of all servers must be equal. With `restores`, backups replace the data meanwhile, and
+/// no key expires.
+CampaignReport run_campaign(std::uint64_t seed, bool restores);
 
 }  // namespace proa::redis

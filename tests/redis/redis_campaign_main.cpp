@@ -10,23 +10,26 @@
 #include "tests/redis/redis_campaign.hpp"
 
 // Runs the campaign of redis_campaign.hpp over consecutive seeds and prints its counters. --twice
-// runs each seed a second time and compares the traces. --mutant turns a known bug on, in a build
-// that has them. --history writes the requests and replies of the last seed to a file. Exits with 1
-// at the first violation, or if the campaign was too quiet.
+// runs each seed a second time and compares the traces. --restores adds restores of backups.
+// --mutant turns a known bug on, in a build that has them. --history writes the requests and
+// replies of the last seed to a file. Exits with 1 at the first violation, or if the campaign was
+// too quiet.
 
 namespace {
 
 constexpr const char* kUsage =
-    "redis_campaign [--seeds N] [--first SEED] [--twice] [--mutant NAME] [--history FILE]";
+    "redis_campaign [--seeds N] [--first SEED] [--twice] [--restores] [--mutant NAME] [--history "
+    "FILE]";
 
 std::uint64_t running_seed = 0;
 std::string chosen_mutant;
+bool restores = false;
 
 int failed(std::uint64_t seed, const char* why) {
   const std::string mutant = chosen_mutant.empty() ? "" : " --mutant '" + chosen_mutant + "'";
-  std::printf("seed %llu: %s\nreplay: redis_campaign --seeds 1 --first %llu%s\n",
+  std::printf("seed %llu: %s\nreplay: redis_campaign --seeds 1 --first %llu%s%s\n",
               static_cast<unsigned long long>(seed), why, static_cast<unsigned long long>(seed),
-              mutant.c_str());
+              restores ? " --restores" : "", mutant.c_str());
   return 1;
 }
 
@@ -49,13 +52,17 @@ void print(const proa::redis::CampaignTally& tally) {
       number(tally.vote_changes), number(tally.snapshots_taken), number(tally.snapshots_restored),
       number(tally.deadlines), number(tally.expired), number(tally.clock_steps),
       number(tally.watched));
+  if (!restores) return;
+  std::printf("%llu restores acknowledged, %llu interrupted; %llu clusters took none at the end\n",
+              number(tally.restores), number(tally.restores_interrupted), number(tally.stuck));
 }
 
 /// A campaign of 40 seeds must reach each of these events; otherwise their checks have not run.
 bool is_too_quiet(const proa::redis::CampaignTally& tally) {
-  return tally.seeds >= 40 &&
-         std::min({tally.refused, tally.unknown_told, tally.watched, tally.expired,
-                   tally.snapshots_restored, tally.vote_changes}) == 0;
+  const std::uint64_t special =
+      restores ? std::min(tally.restores, tally.restores_interrupted) : tally.expired;
+  return tally.seeds >= 40 && std::min({tally.refused, tally.unknown_told, tally.watched, special,
+                                        tally.snapshots_restored, tally.vote_changes}) == 0;
 }
 
 void keep(const std::vector<proa::testing::Operation>& history, const std::string& path) {
@@ -74,6 +81,8 @@ int main(int argc, char** argv) {
     const std::string_view argument = argv[i];
     if (argument == "--twice") {
       twice = true;
+    } else if (argument == "--restores") {
+      restores = true;
     } else if (argument == "--seeds" && i + 1 < argc) {
       seeds = std::strtoull(argv[++i], nullptr, 10);
     } else if (argument == "--first" && i + 1 < argc) {
@@ -101,10 +110,10 @@ int main(int argc, char** argv) {
   proa::redis::CampaignTally all;
   for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
     running_seed = seed;
-    const proa::redis::CampaignReport report = proa::redis::run_campaign(seed);
+    const proa::redis::CampaignReport report = proa::redis::run_campaign(seed, restores);
     if (!history_path.empty()) keep(report.history, history_path);
     if (report.violation) return failed(seed, report.violation->c_str());
-    if (twice && proa::redis::run_campaign(seed).trace_hash != report.trace_hash) {
+    if (twice && proa::redis::run_campaign(seed, restores).trace_hash != report.trace_hash) {
       return failed(seed, "two runs of the seed differ");
     }
     all.add(report.tally);
