@@ -53,6 +53,12 @@ class Consensus {
   LogIndex durable_index() const {
     return std::max(pending_writes_.durable_index(), snapshot_.index);
   }
+  /// The last durable entry of the log; absent while the log is still to restart after a snapshot.
+  std::optional<LogPosition> durable_entry() const {
+    const LogIndex index = pending_writes_.durable_index();
+    const std::optional<Term> term = log_.term_at(index);
+    return term ? std::optional{LogPosition{.term = *term, .index = index}} : std::nullopt;
+  }
   /// The disk has been busy with one write for so long that this server would not go on leading.
   bool disk_hangs(Instant now) const {
     return running_write_.exceeds(multiplied(options_.election_timeout, kStandDownTimeouts), now);

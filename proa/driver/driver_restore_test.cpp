@@ -120,6 +120,21 @@ TEST_F(DriverRestoreWithLanes, RestartsTheLogAfterTheWritesThatWait) {
   EXPECT_EQ(logs->open()->log.entries, (IndexRange{{52}, {52}}));
 }
 
+// The next start may refuse the snapshot, and then goes on with the old log.
+TEST_F(DriverRestoreWithLanes, IsNotNotedAsTheEndOfTheLogBeforeTheLogRestarts) {
+  become_leader();
+  journal.take();
+  runtime->block_lane_until(Lane::log, scheduler.now() + 50ms);
+  restore();
+  run_for(10ms);
+  ASSERT_EQ(listener->view.snapshot, (LogPosition{{2}, {51}}));
+  Fn<void()> close = [this] { driver->close(); };
+  runtime->run_on_loop(close);
+  driver = nullptr;
+  run_for(100ms);
+  EXPECT_EQ(journal.take().find("save"), std::string::npos);
+}
+
 TEST_F(DriverRestore, IsRefusedWhileAnotherRestoreRuns) {
   become_leader();
   runtime->set_task_max(Lane::snapshot, 60ms);
@@ -191,12 +206,14 @@ TEST_F(DriverRestore, ThatCannotBeStoredIsRefusedAndTheServerRunsOn) {
 // A later start may find the snapshot, but the log would not fit it.
 TEST_F(DriverRestore, OfWhichTheSnapshotMayBeOnDiskStopsTheServer) {
   become_leader();
+  journal.take();
   snapshots->close_fails =
       Error{.code = Errc::io_error, .outcome = Outcome::unknown, .detail = "a sync failed"};
   restore();
   settle();
   ASSERT_TRUE(listener->failure.has_value());
   EXPECT_EQ(listener->failure->detail, "a sync failed");
+  EXPECT_EQ(journal.take().find("save"), std::string::npos) << "nothing is written after an error";
 }
 
 }  // namespace

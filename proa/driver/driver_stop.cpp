@@ -22,6 +22,7 @@ constexpr Duration kRefusesFollowersFor = std::chrono::milliseconds{100};
 void Driver::stop_after(Error why) {
   if (!running()) return;
   at_turn_end([listener = listener_, why = std::move(why)] { listener->on_failure(why); });
+  writer_.stop();
   stop();
 }
 
@@ -116,8 +117,8 @@ void Driver::stop() {
     forwarders_->commands.stop();
     forwarders_->calls.stop();
   }
-  const LogIndex durable = core_.durable_index();
-  writer_.stop({.term = core_.term_at(durable).value_or(Term{}), .index = durable});
+  if (const auto durable = core_.durable_entry()) writer_.note_end(*durable);
+  writer_.stop();
   snapshot_taker_.stop(shutdown_error(Outcome::unknown), parts_.config.shutdown_snapshot_wait);
   installer_.stop();
   user_restore_.stop();

@@ -34,6 +34,7 @@ class Lifetime {
   Lifetime& operator=(const Lifetime&) = delete;
 
   void end() { *alive_ = false; }
+  bool has_ended() const { return !*alive_; }
 
   /// Makes a task for a lane. It runs `job->carry_out()` there, then `kDone(*job)` of the owner on
   /// the loop. It fits into a Fn, so it takes no memory besides the job's.

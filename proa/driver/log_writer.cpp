@@ -149,9 +149,8 @@ void LogWriter::failed(Error error) {
   around_.turn.stop_after(std::move(error));
 }
 
-void LogWriter::stop(LogPosition durable) {
-  lifetime_.end();
-  if (failed_ || durable.index == LogIndex{}) return;
+void LogWriter::note_end(LogPosition durable) {
+  if (lifetime_.has_ended() || durable.index == LogIndex{}) return;
   around_.log_lane.post([parts = parts_, durable] {
     const Result<void> noted = note_log_end(*parts->stable, durable);
     if (noted) return;

@@ -57,9 +57,10 @@ class LogWriter {
   void reload(const ReloadableConfig& config) {
     slow_writes_.set_election_timeout(config.election_timeout);
   }
-  /// Tasks that are on the lanes still run, but their ends start no further ones. Then the lane
-  /// notes `durable`, the last entry that the next start must find.
-  void stop(LogPosition durable);
+  /// Notes the last entry that the next start must find, unless the writer has stopped.
+  void note_end(LogPosition durable);
+  /// Tasks that are on the lanes still run, but their ends start no further ones.
+  void stop() { lifetime_.end(); }
   std::size_t waiting() const { return waiting_.size(); }
   ReadLoad& reads() { return reads_; }
 

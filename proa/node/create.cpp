@@ -102,7 +102,6 @@ Result<core::StoredState> recover(const RaftParts& parts) {
   }
   PROA_TRY(core::check(restored));
   PROA_TRY(check_log_end(*parts.stable, restored));
-  PROA_TRY(driver::forget_log_end(*parts.stable));
   const bool has_data = !driver::is_untouched(restored.log) || restored.snapshot;
   PROA_TRY(driver::settle_cluster(*parts.stable, restored.hard_state, has_data));
   if (has_data && restored.hard_state.cluster == ClusterId{}) {
@@ -178,6 +177,7 @@ Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<drive
   PROA_TRY(const std::shared_ptr<CallPort> calls, calls_of(parts));
   PROA_TRY(core::StoredState restored, recover(parts));
   PROA_TRY(const LogIndex applied, replay(parts, restored, probe.get()));
+  PROA_TRY(driver::forget_log_end(*parts.stable));
 
   auto inner = std::make_unique<Raft::Inner>();
   inner->transport = parts.transport;

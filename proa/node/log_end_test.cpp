@@ -101,7 +101,7 @@ TEST_F(LogEnd, IsGivenUpByARecoveryWithAWarning) {
   lose_last_entry();
   TextFsm fsm;
   ASSERT_TRUE(recover_cluster(nodes["a"].config, fsm, nodes["a"].stores(), voters("a")));
-  EXPECT_TRUE(has_logged("the recovery goes on without them"));
+  EXPECT_TRUE(has_logged("the recovery accepts that"));
   start("a");
   EXPECT_TRUE(all_hold("x"));
 }

@@ -58,7 +58,8 @@ class Raft {
                                               std::shared_ptr<SnapshotStore> snapshots,
                                               std::shared_ptr<Transport> transport);
   /// Leaves the cluster at once and completes every open future. Must not run on the node's loop.
-  /// The loop waits for running calls of stores and state machine; after shutdown() there are none.
+  /// The loop waits for running calls of stores and state machine, and for a last StableStore::set.
+  /// After shutdown() there are none.
   ~Raft();
   Raft(const Raft&) = delete;
   Raft& operator=(const Raft&) = delete;

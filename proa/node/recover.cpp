@@ -115,8 +115,7 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
            restore_newest(guarded, stores.snapshots, *config.logger, log.log));
   PROA_TRY(const std::optional<std::string> loss,
            driver::loss_since_stop(stores.stable, log, snapshot));
-  if (loss)
-    driver::log(*config.logger, LogLevel::warn, *loss + "; the recovery goes on without them");
+  if (loss) driver::log(*config.logger, LogLevel::warn, *loss + "; the recovery accepts that");
   PROA_TRY(const LogPosition last, apply_log(guarded, stores, log, snapshot, config));
   PROA_TRY(const ClusterId cluster, cluster_in(snapshot, stores, log));
   // As in hashicorp/raft the configuration gets index 1. No entry that remains contradicts it.
