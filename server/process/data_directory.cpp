@@ -84,6 +84,17 @@ Result<void> DataDirectory::identify(const Settings& settings, std::uint64_t new
   return save_identity(*files_, path_, identity_);
 }
 
+// The library takes a snapshot without a term and a log for a copy that an operator has made.
+Result<void> DataDirectory::check_term() const {
+  PROA_TRY(const std::optional<SharedBytes> term, storage_.stable->get("CurrentTerm"));
+  if (term || identity_.bootstrap != BootstrapState::done) return {};
+  return refused(
+      Errc::corrupt,
+      "the data directory " + path_ + " belongs to the member " + identity_.id().value +
+          " but has no stored term: its file stable is lost, so this server could vote twice" +
+          kDamageAdvice);
+}
+
 Result<void> DataDirectory::read_pending() {
   if (identity_.bootstrap != BootstrapState::pending || is_fresh_) return {};
   PROA_TRY(const LogSummary log, storage_.logs->open());

@@ -26,6 +26,9 @@ class DataDirectory final : public BootstrapStore {
   /// directory with that file alone. Errors: those of open_storage.
   static Result<void> prepare_for_log_file(const Settings& settings);
 
+  /// Errors: corrupt, a member has lost its term and votes. A recovery needs neither.
+  Result<void> check_term() const;
+
   const Identity& identity() const { return identity_; }
   const Storage& storage() const { return storage_; }
   bool is_fresh() const { return is_fresh_; }  ///< it has no log, term, vote or snapshot

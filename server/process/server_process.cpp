@@ -57,6 +57,7 @@ Result<std::unique_ptr<ServerProcess>> ServerProcess::open(const Settings& setti
   PROA_TRY(process->open_ports());
   PROA_TRY(process->start_http());
   PROA_TRY(process->data_, DataDirectory::open(settings, process->runtime_->seed()));
+  PROA_TRY(process->data_->check_term());
   process->answer_status_calls();
   PROA_TRY(process->start_redis());
   return process;

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""A server whose log has lost its end while the server was stopped.
+"""A server whose log has lost its end, or more, while the server was stopped.
 
     damaged_log_test.py PROGRAM [unittest arguments]
 """
 
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -26,17 +27,27 @@ class DamagedLog(unittest.TestCase):
         self.cluster.start_all()
         client = self.cluster.client(self.cluster.wait_leader())
         self.assertEqual(client("SET", "k", "first"), "OK")
+        self.assertEqual(client("SAVE"), "OK")
         self.assertEqual(client("SET", "k", LAST), "OK")
         self.assertEqual(self.cluster.stop("n1"), 0)
         self.data: pathlib.Path = self.cluster.member("n1").data
         [self.segment] = self.data.glob("log/*.wal")
         self.place = self.segment.read_bytes().index(LAST.encode())
 
-    def expect_refusal(self) -> None:
+    def expect_refusal(self, reason: str = "when this server stopped") -> None:
         server = self.cluster.start("n1")
-        server.wait_line("when this server stopped")
+        server.wait_line(reason)
         self.assertEqual(server.wait_exit(), 1)
         self.cluster.kill("n1")
+
+    def recover(self) -> str:
+        """Returns the warnings. The server then has all writes but the last."""
+        done = subprocess.run([PROGRAM, "recover", self.data, "--yes"], capture_output=True, text=True,
+                              timeout=WAIT, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.cluster.start_all()
+        self.assertEqual(self.cluster.client(self.cluster.wait_leader())("GET", "k"), "first")
+        return done.stderr
 
     def test_a_damaged_last_batch_is_refused_until_a_recovery(self) -> None:
         with self.segment.open("r+b") as file:
@@ -44,16 +55,18 @@ class DamagedLog(unittest.TestCase):
             file.write(b"T")
         self.expect_refusal()
         self.expect_refusal()
-        done = subprocess.run([PROGRAM, "recover", self.data, "--yes"], capture_output=True, text=True,
-                              timeout=WAIT, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("the recovery goes on without them", done.stderr)
-        self.cluster.start_all()
-        self.assertEqual(self.cluster.client(self.cluster.wait_leader())("GET", "k"), "first")
+        self.assertIn("the recovery accepts that", self.recover())
 
     def test_a_segment_that_is_cut_short_is_refused(self) -> None:
         os.truncate(self.segment, self.place // 4096 * 4096)
         self.expect_refusal()
+
+    def test_a_snapshot_alone_is_refused_until_a_recovery(self) -> None:
+        shutil.rmtree(self.data / "log")
+        (self.data / "stable").unlink()
+        self.expect_refusal("has no stored term")
+        self.expect_refusal("has no stored term")
+        self.recover()
 
 
 if __name__ == "__main__":
