@@ -12,6 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
+constexpr Duration kBreakNoticedWithin = 2s;
 constexpr Duration kSlice = 100ms;
 constexpr int kElectionTimeoutsToSettle = 40;
 constexpr std::uint64_t kCommandsAfterFaults = 10;
@@ -147,7 +148,7 @@ bool Run::answers_calls() {
   if (run_until(are_answered)) return true;
   if (!world_.cluster.config.forward_to_leader || clients_.open_attempts() > 0) return false;
   cluster_.streams().break_half_open();
-  return run_until(are_answered);
+  return run_for(kBreakNoticedWithin) && are_answered();
 }
 
 bool Run::settle() {
