@@ -66,9 +66,9 @@ void CampaignRestores::restore_later() {
 }
 
 void CampaignRestores::restore() {
+  const std::uint64_t number = ++last_;
   const std::optional<std::size_t> leader = cluster_.leader();
   if (!leader) return;
-  const std::uint64_t number = ++last_;
   restores_[number] = {.called = cluster_.scheduler().now()};
   auto backup = std::make_unique<Backup>(number, keys_);
   const SnapshotMeta meta{.last = {.index = {number}}, .size = backup->size()};
@@ -80,6 +80,7 @@ void CampaignRestores::restore() {
         if (!cluster_.runs(at, process)) return;
         if (done) restores_[number].answered = cluster_.scheduler().now();
         if (!done && done.error().outcome == Outcome::not_executed) restores_.erase(number);
+        if (!done && done.error().code == Errc::busy) last_busy_ = number;
       });
 }
 

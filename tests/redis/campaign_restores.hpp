@@ -23,6 +23,8 @@ class CampaignRestores {
   void stop() { is_stopped_ = true; }
   /// Restores another backup, if a server leads.
   void restore();
+  /// Whether the leader refused the last one as busy.
+  bool is_stuck() const { return last_busy_ == last_ && last_ > 0; }
   bool is_last_acknowledged() const;
   /// Whether a restore may have taken effect since then.
   bool may_have_run_since(Instant since) const;
@@ -41,6 +43,7 @@ class CampaignRestores {
   std::vector<std::string> keys_;
   std::map<std::uint64_t, Restore> restores_ = {};  ///< by number; without refused ones
   std::uint64_t last_ = 0;
+  std::uint64_t last_busy_ = 0;
   bool is_stopped_ = false;
 };
 

@@ -353,14 +353,7 @@ class Campaign {
     for (std::size_t server = 0; server < cluster_.size(); ++server)
       cluster_.start(server);
     if (!cluster_.run_for(kSettle)) return false;
-    if (restores_) {  // as the manual asks after an interrupted one
-      restores_->restore();
-      if (!cluster_.run_for(kSettle)) return false;
-      if (!restores_->is_last_acknowledged()) {
-        ++tally_.stuck;
-        return true;
-      }
-    }
+    if (restores_ && !restore_again()) return tally_.stuck > 0;
     for (std::size_t server = 0; server < cluster_.size(); ++server) {
       for (std::size_t key = 0; key < keys_; ++key) {
         if (!is_served(server, read_of(name_of(key)))) return false;
@@ -371,6 +364,19 @@ class Campaign {
         return false;
     }
     return compare_servers();
+  }
+
+  /// As the manual asks after an interrupted restore. After two, the leader may refuse it for good.
+  bool restore_again() {
+    restores_->restore();
+    if (!cluster_.run_for(kSettle)) return false;
+    if (restores_->is_last_acknowledged()) return true;
+    if (restores_->is_stuck()) {
+      ++tally_.stuck;
+    } else {
+      cluster_.invariants().violated("without faults, a restore is neither done nor refused");
+    }
+    return false;
   }
 
   bool compare_servers() {
