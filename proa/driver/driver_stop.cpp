@@ -22,7 +22,7 @@ constexpr Duration kRefusesFollowersFor = std::chrono::milliseconds{100};
 void Driver::stop_after(Error why) {
   if (!running()) return;
   at_turn_end([listener = listener_, why = std::move(why)] { listener->on_failure(why); });
-  writer_.stop();
+  writer_.stop();  // before it would note the end of the log
   stop();
 }
 

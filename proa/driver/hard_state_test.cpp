@@ -95,5 +95,14 @@ TEST(DataOfAServer, IsRefusedWhenItsLogIsMissing) {
   EXPECT_EQ(checked.error().code, Errc::corrupt);
 }
 
+// The server then waits for these entries before it votes.
+TEST(DataOfAServer, MayLackTheEndOfALogThatReportsItsLoss) {
+  MemoryStableStore store;
+  const LogPosition last{.term = {1}, .index = {3}};
+  ASSERT_TRUE(note_log_end(store, last));
+  EXPECT_TRUE(loss_since_stop(store, {}, {}).value());
+  EXPECT_FALSE(loss_since_stop(store, {.rot_cut = last}, {}).value());
+}
+
 }  // namespace
 }  // namespace proa::driver
