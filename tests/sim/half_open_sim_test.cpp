@@ -24,7 +24,7 @@ struct LostAnswers final : testing::FaultInjector {
       if (at == leader) continue;
       if (loses_answers) cluster.cut(leader, at, testing::CutMode::drop);
       // The leader refuses it at once.
-      open.follow({.at = at}, cluster.raft(at)->remove_server({"nobody"}, LogIndex{1'000'000}),
+      open.follow({.at = at}, cluster.raft(at)->remove_server({"s9"}, LogIndex{1'000'000}),
                   [this](const Result<LogIndex>& done) {
                     if (!done && done.error().outcome == Outcome::unknown) ++unknown;
                   });
