@@ -80,7 +80,7 @@ bool LogWriter::joins(const Job& earlier, const Job& later) {
 }
 
 void LogWriter::start_next() {
-  if (busy_ || failed_ || waiting_.empty()) return;
+  if (running_ != nullptr || failed_ || waiting_.empty()) return;
   std::shared_ptr<Job> job = std::move(waiting_.front());
   waiting_.pop_front();
   while (!waiting_.empty() && joins(*job, *waiting_.front())) {
@@ -89,7 +89,7 @@ void LogWriter::start_next() {
     job->ticket = waiting_.front()->ticket;
     waiting_.pop_front();
   }
-  busy_ = true;
+  running_ = job;
   run(std::move(job));
 }
 
@@ -117,7 +117,7 @@ void LogWriter::run(std::shared_ptr<Job> job) {
 }
 
 void LogWriter::finished(const Job& job) {
-  busy_ = false;
+  running_ = nullptr;
   if (!job.result) return failed(job.result.error());
   report(job);
   reads_.on_written(job.took);
@@ -151,7 +151,8 @@ void LogWriter::failed(Error error) {
 
 void LogWriter::note_end(LogPosition durable) {
   if (lifetime_.has_ended() || durable.index == LogIndex{}) return;
-  around_.log_lane.post([parts = parts_, durable] {
+  around_.log_lane.post([parts = parts_, before = running_, durable] {
+    if (before != nullptr && !before->result) return;
     const Result<void> noted = note_log_end(*parts->stable, durable);
     if (noted) return;
     log(*parts->logger, LogLevel::warn,

@@ -57,7 +57,8 @@ class LogWriter {
   void reload(const ReloadableConfig& config) {
     slow_writes_.set_election_timeout(config.election_timeout);
   }
-  /// Notes the last entry that the next start must find, unless the writer has stopped.
+  /// Notes the last entry that the next start must find, unless the writer has stopped or its
+  /// running write fails.
   void note_end(LogPosition durable);
   /// Tasks that are on the lanes still run, but their ends start no further ones.
   void stop() { lifetime_.end(); }
@@ -83,8 +84,8 @@ class LogWriter {
   SlowWrites slow_writes_;
   ReadLoad reads_;
   std::deque<std::shared_ptr<Job>> waiting_;
+  std::shared_ptr<const Job> running_;
   std::size_t written_since_prepared_ = 0;
-  bool busy_ = false;
   bool preparing_ = false;
   bool failed_ = false;
   Lifetime lifetime_;

@@ -11,6 +11,21 @@ namespace {
 
 using namespace std::chrono_literals;
 
+struct FailingStable final : StableStore {
+  Result<void> open() override { return {}; }
+  Result<std::optional<SharedBytes>> get(std::string_view key) const override {
+    return inner->get(key);
+  }
+  Result<void> set(std::span<const KeyValue> values) override {
+    if (!fails) return inner->set(values);
+    ++failures;
+    return fail(Errc::io_error, "input/output error");
+  }
+  std::shared_ptr<StableStore> inner;
+  bool fails = false;
+  int failures = 0;
+};
+
 struct LogEnd : MemoryServers {
   LogEnd() {
     logger->is_enabled = true;
@@ -107,18 +122,6 @@ TEST_F(LogEnd, IsGivenUpByARecoveryWithAWarning) {
 }
 
 TEST_F(LogEnd, ThatCannotBeNotedGivesAWarning) {
-  struct FailingStable final : StableStore {
-    Result<void> open() override { return {}; }
-    Result<std::optional<SharedBytes>> get(std::string_view key) const override {
-      return inner->get(key);
-    }
-    Result<void> set(std::span<const KeyValue> values) override {
-      if (fails) return fail(Errc::io_error, "input/output error");
-      return inner->set(values);
-    }
-    std::shared_ptr<StableStore> inner;
-    bool fails = false;
-  };
   found("a");
   stop("a");
   const auto stable = std::make_shared<FailingStable>();
@@ -128,6 +131,21 @@ TEST_F(LogEnd, ThatCannotBeNotedGivesAWarning) {
   stable->fails = true;
   EXPECT_TRUE(await((*raft)->shutdown()));
   EXPECT_TRUE(has_logged("input/output error"));
+}
+
+// The server stops before it hears that its new term was not saved.
+TEST_F(LogEnd, IsNotNotedBehindAWriteThatFails) {
+  found("a");
+  stop("a");
+  const auto stable = std::make_shared<FailingStable>();
+  stable->inner = nodes["a"].stable;
+  const auto raft = create(stable);
+  ASSERT_TRUE(raft);
+  stable->fails = true;
+  runtimes.back()->block_lane_until(Lane::log, scheduler.now() + 10s);
+  ASSERT_TRUE(run_until([&] { return (*raft)->status().role == Role::candidate; }));
+  EXPECT_TRUE(await((*raft)->shutdown()));
+  EXPECT_EQ(stable->failures, 1);
 }
 
 }  // namespace
