@@ -3,6 +3,7 @@
 #include "proa/driver/hard_state.hpp"
 #include "proa/driver/scripted_test.hpp"
 #include "proa/driver/test_support.hpp"
+#include "proa/node/detail/failing_stable_test.hpp"
 #include "proa/node/detail/memory_servers_test.hpp"
 #include "proa/node/recover.hpp"
 
@@ -10,21 +11,6 @@ namespace proa {
 namespace {
 
 using namespace std::chrono_literals;
-
-struct FailingStable final : StableStore {
-  Result<void> open() override { return {}; }
-  Result<std::optional<SharedBytes>> get(std::string_view key) const override {
-    return inner->get(key);
-  }
-  Result<void> set(std::span<const KeyValue> values) override {
-    if (!fails) return inner->set(values);
-    ++failures;
-    return fail(Errc::io_error, "input/output error");
-  }
-  std::shared_ptr<StableStore> inner;
-  bool fails = false;
-  int failures = 0;
-};
 
 struct LogEnd : MemoryServers {
   LogEnd() {
@@ -121,30 +107,30 @@ TEST_F(LogEnd, IsGivenUpByARecoveryWithAWarning) {
   EXPECT_TRUE(all_hold("x"));
 }
 
-TEST_F(LogEnd, ThatCannotBeNotedGivesAWarning) {
-  found("a");
-  stop("a");
-  const auto stable = std::make_shared<FailingStable>();
-  stable->inner = nodes["a"].stable;
-  const auto raft = create(stable);
-  ASSERT_TRUE(raft);
-  stable->fails = true;
-  EXPECT_TRUE(await((*raft)->shutdown()));
+struct LogEndOnAFailingDisk : LogEnd {
+  void SetUp() override {
+    found("a");
+    stop("a");
+    auto created = create(stable);
+    ASSERT_TRUE(created);
+    raft = *std::move(created);
+    stable->sets_left = 0;
+  }
+
+  std::shared_ptr<FailingStable> stable = std::make_shared<FailingStable>(nodes["a"].stable);
+  std::unique_ptr<Raft> raft;
+};
+
+TEST_F(LogEndOnAFailingDisk, GivesAWarning) {
+  EXPECT_TRUE(await(raft->shutdown()));
   EXPECT_TRUE(has_logged("input/output error"));
 }
 
 // The server stops before it hears that its new term was not saved.
-TEST_F(LogEnd, IsNotNotedBehindAWriteThatFails) {
-  found("a");
-  stop("a");
-  const auto stable = std::make_shared<FailingStable>();
-  stable->inner = nodes["a"].stable;
-  const auto raft = create(stable);
-  ASSERT_TRUE(raft);
-  stable->fails = true;
+TEST_F(LogEndOnAFailingDisk, IsNotNotedBehindAWriteThatFails) {
   runtimes.back()->block_lane_until(Lane::log, scheduler.now() + 10s);
-  ASSERT_TRUE(run_until([&] { return (*raft)->status().role == Role::candidate; }));
-  EXPECT_TRUE(await((*raft)->shutdown()));
+  ASSERT_TRUE(run_until([&] { return raft->status().role == Role::candidate; }));
+  EXPECT_TRUE(await(raft->shutdown()));
   EXPECT_EQ(stable->failures, 1);
 }
 

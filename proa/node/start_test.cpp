@@ -1,5 +1,6 @@
 // Goal: the settings for a start do what they say, and servers with different ones work together.
 
+#include "proa/node/detail/failing_stable_test.hpp"
 #include "proa/node/detail/memory_servers_test.hpp"
 #include "proa/node/recover.hpp"
 
@@ -39,25 +40,12 @@ TEST_F(Starting, LeavesTheSnapshotToAStateMachineThatHasItAlready) {
 
 // The server might have the new members with the old identity, or the other way round.
 TEST_F(Starting, FailsUntilAnInterruptedRecoveryIsRepeated) {
-  struct FailingStable final : StableStore {
-    Result<void> open() override { return {}; }
-    Result<std::optional<SharedBytes>> get(std::string_view key) const override {
-      return inner->get(key);
-    }
-    Result<void> set(std::span<const KeyValue> values) override {
-      if (sets_left-- == 0) return fail(Errc::io_error, "input/output error");
-      return inner->set(values);
-    }
-    StableStore* inner = nullptr;
-    int sets_left = 0;
-  };
-  for (const int sets : {1, 2}) {
+  for (const std::size_t sets : {1U, 2U}) {
     nodes.clear();
     found_with_snapshot();
     stop("a");
     Node& node = nodes["a"];
-    FailingStable failing;
-    failing.inner = node.stable.get();
+    FailingStable failing{node.stable};
     failing.sets_left = sets;
     TextFsm fsm;
     ASSERT_FALSE(
