@@ -67,6 +67,12 @@ Result<std::size_t> SimStream::write_some(std::span<const ByteView> pieces) {
   return count;
 }
 
+std::size_t SimStream::unacknowledged_bytes() const {
+  if (connection_->ends[side_].broken) return 0;
+  const SimStreams::Flow& flow = connection_->flows[side_];
+  return flow.bytes_under_way - (flow.arrived.size() - flow.read);
+}
+
 void SimStream::end_sending() { streams_.end(connection_, side_); }
 
 void SimStream::when_readable(Fn<void()> callback) {

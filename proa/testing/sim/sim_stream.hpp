@@ -69,6 +69,7 @@ class SimStream final : public Stream {
   Result<std::size_t> write_some(std::span<const ByteView> pieces) override;
   void when_readable(Fn<void()> callback) override;
   void when_writable(Fn<void()> callback) override;
+  std::size_t unacknowledged_bytes() const override;
   std::string remote() const override;
   void end_sending();  ///< as shutdown(SHUT_WR): the peer sees the end and may still send
 

@@ -63,6 +63,19 @@ TEST_F(Streams, CarryBytesInOrderAndLater) {
   EXPECT_EQ(read(*b), "onetwo");
 }
 
+TEST_F(Streams, CountBytesAsUnacknowledgedUntilTheyArrive) {
+  connect();
+  run();
+  write(*a, "one");
+  EXPECT_EQ(a->unacknowledged_bytes(), 3U);
+  run();
+  EXPECT_EQ(a->unacknowledged_bytes(), 0U) << "also before they are read";
+  b = nullptr;
+  write(*a, "two");
+  run();
+  EXPECT_EQ(a->unacknowledged_bytes(), 0U) << "the connection is broken";
+}
+
 TEST_F(Streams, ReachAnotherServerWhileTheAddressIsWrong) {
   const auto on_c = std::make_shared<SimRuntime>(scheduler, SimRuntimeOptions{}, 3);
   const auto at_c = streams.layer(on_c, {"c"});
