@@ -52,9 +52,9 @@ proa_test(redis_expiring_key
 proa_executable(redis_campaign
   LAYER   11
   DEPS    testing server_redis server_replica kv
-  SOURCES campaign_faults.cpp campaign_restores.cpp client_history.cpp expiring_key_model.cpp
-          redis_campaign.cpp redis_campaign_main.cpp requests.cpp sim_client.cpp sim_service.cpp
-          wall_clocks.cpp)
+  SOURCES campaign_faults.cpp campaign_machines.cpp campaign_restores.cpp client_history.cpp
+          expiring_key_model.cpp redis_campaign.cpp redis_campaign_main.cpp requests.cpp
+          sim_client.cpp sim_service.cpp wall_clocks.cpp)
 if(PROA_SANITIZE)
   set(seeds 5)
 else()
@@ -62,4 +62,6 @@ else()
 endif()
 add_test(NAME redis.campaign COMMAND redis_campaign --seeds ${seeds} --twice)
 add_test(NAME redis.campaign_with_restores COMMAND redis_campaign --seeds ${seeds} --restores)
-set_tests_properties(redis.campaign redis.campaign_with_restores PROPERTIES TIMEOUT 600)
+add_test(NAME redis.campaign_with_machines COMMAND redis_campaign --seeds ${seeds} --machines)
+set_tests_properties(redis.campaign redis.campaign_with_restores redis.campaign_with_machines
+                     PROPERTIES TIMEOUT 600)

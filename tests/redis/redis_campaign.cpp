@@ -12,6 +12,7 @@
 #include "kv/store.hpp"
 #include "proa/testing/check/memory_snapshot.hpp"
 #include "tests/redis/campaign_faults.hpp"
+#include "tests/redis/campaign_machines.hpp"
 #include "tests/redis/campaign_restores.hpp"
 #include "tests/redis/client_history.hpp"
 #include "tests/redis/expiring_key_model.hpp"
@@ -48,7 +49,8 @@ constexpr std::uint32_t kTag = 0x7000000;
 /// tell these requests apart.
 const char* const kUnknownDeadline = "an unknown time";
 
-testing::SimClusterOptions cluster_options(Random& random) {
+testing::SimClusterOptions cluster_options(Random& random,
+                                           std::shared_ptr<const RedisServers>& redis) {
   testing::SimClusterOptions options{
       .seed = random.next(), .servers = random.percent(35) ? 5U : 3U, .wire = testing::Wire::bytes};
   options.config.heartbeat_timeout = options.config.election_timeout = 200ms;
@@ -70,7 +72,7 @@ testing::SimClusterOptions cluster_options(Random& random) {
   options.short_io_percent = random.percent(50) ? 30 : 0;
   for (std::uint64_t& percent : options.runtime.inline_percent)
     percent = random.percent(50) ? 90 : 20;
-  add_redis_service(options);
+  redis = add_redis_service(options);
   options.clocks.resize(options.servers);
   if (random.percent(50)) {
     for (testing::SimClock& clock : options.clocks)
@@ -97,12 +99,13 @@ std::uint64_t watch_percent(KeyUse use) {
 
 class Campaign {
  public:
-  Campaign(std::uint64_t seed, bool restores)
-      : keys_(restores ? kKeysThatLast : kKeyUses.size()),
+  Campaign(std::uint64_t seed, CampaignMix mix)
+      : keys_(mix.restores ? kKeysThatLast : kKeyUses.size()),
         random_(seed),
-        cluster_(cluster_options(random_)),
+        cluster_(cluster_options(random_, redis_)),
         faults_(cluster_, random_, tally_) {
-    if (restores) restores_.emplace(cluster_, random_, faults_, names_of(keys_));
+    if (mix.machines) machines_.emplace(cluster_, random_, tally_, redis_);
+    if (mix.restores) restores_.emplace(cluster_, random_, faults_, names_of(keys_));
     for (std::size_t i = 0; i < kClients; ++i) {
       clients_.push_back(std::make_unique<SimClient>(cluster_.scheduler(), cluster_.streams(),
                                                      "client" + std::to_string(i), random_.next()));
@@ -117,6 +120,7 @@ class Campaign {
     for (std::size_t i = 0; i < kClients; ++i)
       think(i);
     faults_.start();
+    if (machines_) machines_->start();
     if (restores_) restores_->start();
     bool good = cluster_.run_for(kFaultPhase);
     if (good) good = settle();
@@ -187,6 +191,24 @@ class Campaign {
     return draw_request(random_, kKeyUses[key], name_of(key), "v" + std::to_string(++values_));
   }
 
+  /// A request that an orderly stop leaves without a reply must not be executed, so it counts as
+  /// refused.
+  void send(std::size_t client, std::size_t server,
+            const std::vector<SimClient::Arguments>& requests, SimClient::Done done,
+            Duration gap = {}) {
+    const Duration patience = patience_of(client);
+    clients_[client]->ask_all(
+        cluster_.client_address(server), requests, patience,
+        [this, server, process = cluster_.incarnation(server), gives_up = now() + patience,
+         done = std::move(done)](const std::optional<resp::ClientReply>& reply) {
+          if (reply || now() >= gives_up || !machines_ || !machines_->has_closed(server, process))
+            return done(reply);
+          ++tally_.not_taken;
+          done(resp::ClientReply{.type = resp::ReplyType::error, .text = "closed by a stop"});
+        },
+        gap);
+  }
+
   void ask(std::size_t client, std::size_t server, std::vector<Request> pipeline) {
     std::vector<SimClient::Arguments> requests;
     for (Request& request : pipeline) {
@@ -196,8 +218,8 @@ class Campaign {
       requests.emplace_back(request.words.begin(), request.words.end());
     }
     const Duration gap = random_.percent(50) ? draw_time(random_, kGapMax) : Duration{};
-    clients_[client]->ask_all(
-        cluster_.client_address(server), requests, patience_of(client),
+    send(
+        client, server, requests,
         [this, client, pipeline = std::move(pipeline), position = std::size_t{0},
          seen = std::int64_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
           const Operation& operation = pipeline[position].operation;
@@ -212,43 +234,40 @@ class Campaign {
   void read_in_transaction(std::size_t client, std::size_t server,
                            std::array<std::size_t, 2> keys) {
     const std::array names = {name_of(keys[0]), name_of(keys[1])};
-    clients_[client]->ask_all(
-        cluster_.client_address(server),
-        {{"MULTI"}, {"GET", names[0]}, {"GET", names[1]}, {"EXEC"}}, patience_of(client),
-        [this, client, names, called = now(),
-         replies = std::size_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
-          if (++replies < 4) return;
-          const bool is_done = reply && reply->type == resp::ReplyType::array;
-          for (std::size_t at = 0; is_done && at < names.size(); ++at) {
-            Operation operation = read_of(names[at]).operation;
-            operation.client = client;
-            operation.called = called;
-            answered(std::move(operation), reply->elements.at(at));
-          }
-          think(client);
-        });
+    send(client, server, {{"MULTI"}, {"GET", names[0]}, {"GET", names[1]}, {"EXEC"}},
+         [this, client, names, called = now(),
+          replies = std::size_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
+           if (++replies < 4) return;
+           const bool is_done = reply && reply->type == resp::ReplyType::array;
+           for (std::size_t at = 0; is_done && at < names.size(); ++at) {
+             Operation operation = read_of(names[at]).operation;
+             operation.client = client;
+             operation.called = called;
+             answered(std::move(operation), reply->elements.at(at));
+           }
+           think(client);
+         });
   }
 
   /// Reads a key and, a little later, writes its next value in a transaction that needs the key
   /// unchanged.
   void watch(std::size_t client, std::size_t server, const std::string& key) {
-    clients_[client]->ask_all(
-        cluster_.client_address(server), {{"WATCH", key}, {"GET", key}}, patience_of(client),
-        [this, client, server, key, replies = std::size_t{0},
-         watched = Instant::never()](const std::optional<resp::ClientReply>& reply) mutable {
-          const bool is_good = reply && reply->type != resp::ReplyType::error;
-          if (++replies == 1) {
-            if (is_good) watched = now();
-          } else if (is_good && watched != Instant::never()) {
-            const bool exists = reply->type != resp::ReplyType::nil;
-            const testing::Value before = exists ? testing::Value{reply->text} : std::nullopt;
-            cluster_.scheduler().after(draw_time(random_, kWatchMax), kTag, [=, this] {
-              write_if_unchanged(client, server, next_write(key, before), watched);
-            });
-          } else {
-            think(client);
-          }
-        });
+    send(client, server, {{"WATCH", key}, {"GET", key}},
+         [this, client, server, key, replies = std::size_t{0},
+          watched = Instant::never()](const std::optional<resp::ClientReply>& reply) mutable {
+           const bool is_good = reply && reply->type != resp::ReplyType::error;
+           if (++replies == 1) {
+             if (is_good) watched = now();
+           } else if (is_good && watched != Instant::never()) {
+             const bool exists = reply->type != resp::ReplyType::nil;
+             const testing::Value before = exists ? testing::Value{reply->text} : std::nullopt;
+             cluster_.scheduler().after(draw_time(random_, kWatchMax), kTag, [=, this] {
+               write_if_unchanged(client, server, next_write(key, before), watched);
+             });
+           } else {
+             think(client);
+           }
+         });
   }
 
   Request next_write(const std::string& key, const testing::Value& before) {
@@ -273,19 +292,18 @@ class Campaign {
     operation.client = client;
     operation.called = now();
     const SimClient::Arguments set{write.words.begin(), write.words.end()};
-    clients_[client]->ask_all(
-        cluster_.client_address(server), {{"MULTI"}, set, {"EXEC"}}, patience_of(client),
-        [this, client, operation, value = write.words.back(), watched,
-         replies = std::size_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
-          if (++replies < 3) return;
-          const bool is_done = reply && reply->type == resp::ReplyType::array;
-          if (is_done) check_watched(operation, watched);
-          const resp::ClientReply number{.type = resp::ReplyType::integer, .text = value};
-          // Nil: another client was faster, and nothing was executed.
-          const bool is_refused = reply && reply->type == resp::ReplyType::nil;
-          if (!is_refused) answered(operation, is_done ? number : reply);
-          think(client);
-        });
+    send(client, server, {{"MULTI"}, set, {"EXEC"}},
+         [this, client, operation, value = write.words.back(), watched,
+          replies = std::size_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
+           if (++replies < 3) return;
+           const bool is_done = reply && reply->type == resp::ReplyType::array;
+           if (is_done) check_watched(operation, watched);
+           const resp::ClientReply number{.type = resp::ReplyType::integer, .text = value};
+           // Nil: another client was faster, and nothing was executed.
+           const bool is_refused = reply && reply->type == resp::ReplyType::nil;
+           if (!is_refused) answered(operation, is_done ? number : reply);
+           think(client);
+         });
   }
 
   /// Also a key that was set and deleted again has changed, which the judge cannot see.
@@ -343,6 +361,7 @@ class Campaign {
   bool settle() {
     is_settling_ = true;
     faults_.stop();
+    if (machines_) machines_->stop();
     if (restores_) restores_->stop();
     if (!cluster_.run_for(kSettle)) return false;
     cluster_.heal_links();
@@ -416,10 +435,12 @@ class Campaign {
 
   std::size_t keys_;  ///< in use
   Random random_;
+  std::shared_ptr<const RedisServers> redis_;
   SimCluster cluster_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   CampaignTally tally_ = {};
   CampaignFaults faults_;
+  std::optional<CampaignMachines> machines_;
   std::optional<CampaignRestores> restores_;
   ClientHistory history_;
   ClientHistory expiring_;                     ///< of keys with KeyUse::expiring
@@ -454,10 +475,13 @@ void CampaignTally::add(const CampaignTally& other) {
   restores += other.restores;
   restores_interrupted += other.restores_interrupted;
   stuck += other.stuck;
+  stops += other.stops;
+  stops_by_errors += other.stops_by_errors;
+  not_taken += other.not_taken;
 }
 
-CampaignReport run_campaign(std::uint64_t seed, bool restores) {
-  return Campaign{seed, restores}.run();
+CampaignReport run_campaign(std::uint64_t seed, CampaignMix mix) {
+  return Campaign{seed, mix}.run();
 }
 
 }  // namespace proa::redis

@@ -34,8 +34,17 @@ struct CampaignTally {
   std::uint64_t restores = 0;  ///< acknowledged
   std::uint64_t restores_interrupted = 0;
   std::uint64_t stuck = 0;  ///< seeds whose cluster takes no restore at the end
+  std::uint64_t stops = 0;  ///< orderly ones that came to their end
+  std::uint64_t stops_by_errors = 0;
+  std::uint64_t not_taken = 0;  ///< writes whose connection a stop closed without a reply
 
   void add(const CampaignTally& other);
+};
+
+/// Faults beside those of every seed.
+struct CampaignMix {
+  bool restores = false;  ///< see CampaignRestores; no key expires then
+  bool machines = false;  ///< see CampaignMachines
 };
 
 struct CampaignReport {
@@ -51,8 +60,7 @@ struct CampaignReport {
 /// (proa/testing/check/linearizability.hpp), and a write that was not executed according to its
 /// reply must never be read. Some keys expire, see ExpiringKeyModel. In half of the seeds the wall
 /// clocks of the servers are up to 3 s ahead or behind, and step by up to 6 s. At the end the
-/// snapshots of all servers must be equal. With `restores`, backups replace the data meanwhile, and
-/// no key expires.
-CampaignReport run_campaign(std::uint64_t seed, bool restores);
+/// snapshots of all servers must be equal.
+CampaignReport run_campaign(std::uint64_t seed, CampaignMix mix);
 
 }  // namespace proa::redis

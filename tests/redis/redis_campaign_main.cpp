@@ -10,7 +10,8 @@
 #include "tests/redis/redis_campaign.hpp"
 
 // Runs the campaign of redis_campaign.hpp over consecutive seeds and prints its counters. --twice
-// runs each seed a second time and compares the traces. --restores adds restores of backups.
+// runs each seed a second time and compares the traces. --restores adds restores of backups,
+// --machines bad disks and orderly stops.
 // --mutant turns a known bug on, in a build that has them. --history writes the requests and
 // replies of the last seed to a file. Exits with 1 at the first violation, or if the campaign was
 // too quiet.
@@ -18,18 +19,18 @@
 namespace {
 
 constexpr const char* kUsage =
-    "redis_campaign [--seeds N] [--first SEED] [--twice] [--restores] [--mutant NAME] [--history "
-    "FILE]";
+    "redis_campaign [--seeds N] [--first SEED] [--twice] [--restores] [--machines] "
+    "[--mutant NAME] [--history FILE]";
 
 std::uint64_t running_seed = 0;
 std::string chosen_mutant;
-bool restores = false;
+proa::redis::CampaignMix mix;
 
 int failed(std::uint64_t seed, const char* why) {
   const std::string mutant = chosen_mutant.empty() ? "" : " --mutant '" + chosen_mutant + "'";
-  std::printf("seed %llu: %s\nreplay: redis_campaign --seeds 1 --first %llu%s%s\n",
+  std::printf("seed %llu: %s\nreplay: redis_campaign --seeds 1 --first %llu%s%s%s\n",
               static_cast<unsigned long long>(seed), why, static_cast<unsigned long long>(seed),
-              restores ? " --restores" : "", mutant.c_str());
+              mix.restores ? " --restores" : "", mix.machines ? " --machines" : "", mutant.c_str());
   return 1;
 }
 
@@ -52,15 +53,21 @@ void print(const proa::redis::CampaignTally& tally) {
       number(tally.vote_changes), number(tally.snapshots_taken), number(tally.snapshots_restored),
       number(tally.deadlines), number(tally.expired), number(tally.clock_steps),
       number(tally.watched));
-  if (!restores) return;
+  if (mix.machines) {
+    std::printf("%llu orderly stops, %llu errors of a disk stopped Raft; %llu requests not taken\n",
+                number(tally.stops), number(tally.stops_by_errors), number(tally.not_taken));
+  }
+  if (!mix.restores) return;
   std::printf("%llu restores acknowledged, %llu interrupted; %llu clusters took none at the end\n",
               number(tally.restores), number(tally.restores_interrupted), number(tally.stuck));
 }
 
 /// A campaign of 40 seeds must reach each of these events; otherwise their checks have not run.
 bool is_too_quiet(const proa::redis::CampaignTally& tally) {
-  const std::uint64_t special =
-      restores ? std::min(tally.restores, tally.restores_interrupted) : tally.expired;
+  std::uint64_t special =
+      mix.restores ? std::min(tally.restores, tally.restores_interrupted) : tally.expired;
+  if (mix.machines)
+    special = std::min({special, tally.stops, tally.stops_by_errors, tally.not_taken});
   return tally.seeds >= 40 && std::min({tally.refused, tally.unknown_told, tally.watched, special,
                                         tally.snapshots_restored, tally.vote_changes}) == 0;
 }
@@ -82,7 +89,9 @@ int main(int argc, char** argv) {
     if (argument == "--twice") {
       twice = true;
     } else if (argument == "--restores") {
-      restores = true;
+      mix.restores = true;
+    } else if (argument == "--machines") {
+      mix.machines = true;
     } else if (argument == "--seeds" && i + 1 < argc) {
       seeds = std::strtoull(argv[++i], nullptr, 10);
     } else if (argument == "--first" && i + 1 < argc) {
@@ -110,10 +119,10 @@ int main(int argc, char** argv) {
   proa::redis::CampaignTally all;
   for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
     running_seed = seed;
-    const proa::redis::CampaignReport report = proa::redis::run_campaign(seed, restores);
+    const proa::redis::CampaignReport report = proa::redis::run_campaign(seed, mix);
     if (!history_path.empty()) keep(report.history, history_path);
     if (report.violation) return failed(seed, report.violation->c_str());
-    if (twice && proa::redis::run_campaign(seed, restores).trace_hash != report.trace_hash) {
+    if (twice && proa::redis::run_campaign(seed, mix).trace_hash != report.trace_hash) {
       return failed(seed, "two runs of the seed differ");
     }
     all.add(report.tally);

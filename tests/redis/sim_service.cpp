@@ -2,7 +2,6 @@
 
 #include "kv/store.hpp"
 #include "proa/transport/call_server.hpp"
-#include "server/redis/redis_server.hpp"
 #include "server/replica/raft_replica.hpp"
 
 namespace proa::redis {
@@ -34,18 +33,21 @@ struct RedisService {
 
 }  // namespace
 
-void add_redis_service(testing::SimClusterOptions& options,
-                       const std::shared_ptr<const std::string>& client_address,
-                       std::uint64_t memory_max) {
+std::shared_ptr<const RedisServers> add_redis_service(
+    testing::SimClusterOptions& options, const std::shared_ptr<const std::string>& client_address,
+    std::uint64_t memory_max) {
   server::forward_writes(options.config);
   options.config.shutdown_on_remove = false;  // as in proa serve
   options.config.apply_before_sync = true;    // likewise
   options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
-  options.make_service = [client_address,
-                          memory_max](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
-    return std::make_shared<RedisService>(
+  const auto servers = std::make_shared<RedisServers>(options.servers);
+  options.make_service = [=](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
+    const auto service = std::make_shared<RedisService>(
         parts, client_address ? *client_address : parts.clients->local_address().value, memory_max);
+    servers->at(parts.server) = std::shared_ptr<server::RedisServer>{service, &service->redis};
+    return service;
   };
+  return servers;
 }
 
 }  // namespace proa::redis
