@@ -1,5 +1,6 @@
 #include "proa/node/detail/forwarded_calls.hpp"
 
+#include <functional>
 #include <utility>
 
 #include "proa/driver/errors.hpp"
@@ -98,8 +99,8 @@ namespace {
 
 using Answer = CallPort::Respond;
 
-void on_apply(driver::Driver& driver, const std::shared_ptr<ResponseSender>& responses,
-              const SharedBytes& body, Answer respond) {
+void on_apply(const std::shared_ptr<ResponseSender>& responses, driver::Driver& driver,
+              const SharedBytes& body, Answer respond, ResponseSender::Connection connection) {
   CallReader reader{body};
   driver::ForwardedCommand command{.term = {reader.u64()}};
   command.data = part_of(body, reader.bytes());
@@ -116,9 +117,9 @@ void on_apply(driver::Driver& driver, const std::shared_ptr<ResponseSender>& res
     return respond(refused(Errc::unsupported_by_leader, known.error().detail));
   }
   driver.apply_for(from, std::move(command),
-                   [responses, follower = from.session,
+                   [responses, connection = std::move(connection),
                     respond = std::move(respond)](Result<Applied> applied) mutable {
-                     responses->send(follower, std::move(applied), std::move(respond));
+                     responses->send(connection, std::move(applied), std::move(respond));
                    });
 }
 
@@ -186,23 +187,21 @@ void on_change(driver::Driver& driver, const SharedBytes& body, Answer respond) 
 void serve_followers(const std::shared_ptr<Runtime>& runtime, CallPort& port,
                      std::weak_ptr<driver::Driver> driver,
                      std::shared_ptr<ResponseCodec> responses) {
-  const auto on = [&port, &driver](std::uint8_t kind, auto handle) {
-    port.on(kind, [weak = driver, handle](const SharedBytes& body, Answer respond) {
+  const auto with_driver = [&driver](auto handle) {
+    return [weak = driver, handle](const SharedBytes& body, Answer respond, auto... connection) {
       const auto at = weak.lock();
       if (at == nullptr) {
         return respond(fail(driver::shutdown_error(Outcome::not_executed)));
       }
-      handle(*at, body, std::move(respond));
-    });
+      handle(*at, body, std::move(respond), std::move(connection)...);
+    };
   };
-  on(kCallPropose, on_propose);
-  on(kCallReadIndex, on_read_index);
-  on(kCallChange, on_change);
+  port.on(kCallPropose, with_driver(on_propose));
+  port.on(kCallReadIndex, with_driver(on_read_index));
+  port.on(kCallChange, with_driver(on_change));
   if (responses == nullptr) return;
   const auto sender = std::make_shared<ResponseSender>(runtime, std::move(responses), driver);
-  on(kCallApply, [sender](driver::Driver& at, const SharedBytes& body, Answer respond) {
-    on_apply(at, sender, body, std::move(respond));
-  });
+  port.on_paced(kCallApply, with_driver(std::bind_front(on_apply, sender)));
 }
 
 }  // namespace proa

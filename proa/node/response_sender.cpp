@@ -1,5 +1,6 @@
 #include "proa/node/detail/response_sender.hpp"
 
+#include <algorithm>
 #include <string>
 
 #include "proa/driver/errors.hpp"
@@ -7,14 +8,18 @@
 
 namespace proa {
 
-void ResponseSender::send(std::uint64_t follower, Result<Applied> applied,
+void ResponseSender::send(const Connection& connection, Result<Applied> applied,
                           CallPort::Respond respond) {
-  if (encoded_bytes_ >= kBytesPerTurn) {
-    waiting_[follower].push_back({.applied = std::move(applied), .respond = std::move(respond)});
+  auto queue = std::ranges::find_if(queues_, [&connection](const Queue& one) {
+    return !one.connection.owner_before(connection) && !connection.owner_before(one.connection);
+  });
+  if (queue == queues_.end() && encoded_bytes_ < kBytesPerTurn && !waits_for(connection)) {
+    respond(encode(applied));
+    if (encoded_bytes_ >= kBytesPerTurn) go_on_later();
     return;
   }
-  respond(encode(applied));
-  if (encoded_bytes_ >= kBytesPerTurn) go_on_later();
+  if (queue == queues_.end()) queue = queues_.insert(queue, {.connection = connection});
+  queue->waiting.push_back({.applied = std::move(applied), .respond = std::move(respond)});
 }
 
 Result<SharedBytes> ResponseSender::encode(const Result<Applied>& applied) {
@@ -27,23 +32,33 @@ Result<SharedBytes> ResponseSender::encode(const Result<Applied>& applied) {
                                            " bytes is too large to send to a follower");
 }
 
+/// True: send_waiting() comes when the connection has sent what it has.
+bool ResponseSender::waits_for(const Connection& connection) {
+  const std::shared_ptr<UnsentAnswers> unsent = connection.lock();
+  if (unsent == nullptr || unsent->bytes() < kBytesPerTurn) return false;
+  unsent->when_sent([self = shared_from_this()] { self->go_on_later(); });
+  return true;
+}
+
 void ResponseSender::go_on_later() {
+  if (std::exchange(will_go_on_, true)) return;
   if (const auto runtime = runtime_.lock())
     runtime->at_turn_end([self = shared_from_this()] { self->send_waiting(); });
 }
 
 void ResponseSender::send_waiting() {
   encoded_bytes_ = 0;
-  for (auto& [follower, queue] : waiting_) {
+  will_go_on_ = false;
+  for (auto& [connection, queue] : queues_) {
     const std::size_t limit = encoded_bytes_ + kBytesPerTurn;
-    for (; !queue.empty() && encoded_bytes_ < limit; queue.pop_front()) {
+    for (; !queue.empty() && encoded_bytes_ < limit && !waits_for(connection); queue.pop_front()) {
       Waiting& next = queue.front();
       if (next.applied && node_.expired())
         next.applied = fail(driver::shutdown_error(Outcome::unknown));
       next.respond(encode(next.applied));
     }
   }
-  std::erase_if(waiting_, [](const auto& of_follower) { return of_follower.second.empty(); });
+  std::erase_if(queues_, [](const Queue& one) { return one.waiting.empty(); });
   if (encoded_bytes_ >= kBytesPerTurn) go_on_later();
 }
 

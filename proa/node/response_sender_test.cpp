@@ -20,15 +20,30 @@ struct SizeCodec final : ResponseCodec {
   }
 };
 
+struct FakeConnection final : UnsentAnswers {
+  std::size_t bytes() const override { return unsent; }
+  void when_sent(Fn<void()> task) override { sent = std::move(task); }
+  void send_all() {
+    unsent = 0;
+    std::exchange(sent, {})();
+  }
+
+  std::size_t unsent = 0;
+  Fn<void()> sent = {};
+};
+
 struct LargeResponses : ::testing::Test {
   static Applied half_a_turn() { return {.response = ResponseSender::kBytesPerTurn / 2}; }
 
   /// `sent` gets the name, with `?` for an unknown outcome and `!` for a refusal.
-  void send(char name, Result<Applied> applied, std::uint64_t follower = 1) {
-    sender->send(follower, std::move(applied), [this, name](const Result<SharedBytes>& answer) {
-      sent += name;
-      if (!answer) sent += answer.error().outcome == Outcome::unknown ? '?' : '!';
-    });
+  void send(char name, Result<Applied> applied,
+            const std::shared_ptr<FakeConnection>& connection = {}) {
+    sender->send(connection, std::move(applied),
+                 [this, name, connection](const Result<SharedBytes>& answer) {
+                   if (answer && connection != nullptr) connection->unsent += answer->size();
+                   sent += name;
+                   if (!answer) sent += answer.error().outcome == Outcome::unknown ? '?' : '!';
+                 });
   }
   void mark_turns(int count) {
     sent += '|';
@@ -57,10 +72,26 @@ TEST_F(LargeResponses, LeaveInOrderInSeveralTurns) {
 TEST_F(LargeResponses, DoNotHoldUpThoseOfAnotherFollower) {
   for (const char name : {'a', 'b', 'c', 'd', 'e', 'f'})
     send(name, half_a_turn());
-  send('x', half_a_turn(), 2);
+  send('x', half_a_turn(), std::make_shared<FakeConnection>());
   mark_turns(3);
   runtime->settle();
   EXPECT_EQ(sent, "ab|cdx|ef|");
+}
+
+TEST_F(LargeResponses, WaitUntilTheirConnectionHasSentTheEarlierOnes) {
+  const auto slow = std::make_shared<FakeConnection>();
+  for (const char name : {'a', 'b', 'c', 'd', 'e'})
+    send(name, half_a_turn(), slow);
+  runtime->settle();
+  send('x', half_a_turn());
+  EXPECT_EQ(sent, "abx");
+  slow->send_all();
+  send('f', Applied{.response = std::size_t{1}}, slow);
+  runtime->settle();
+  EXPECT_EQ(sent, "abxcd");
+  slow->send_all();
+  runtime->settle();
+  EXPECT_EQ(sent, "abxcdef");
 }
 
 TEST_F(LargeResponses, HaveAnUnknownOutcomeIfTheNodeEndsWhileTheyWait) {

@@ -79,6 +79,7 @@ void CallConnection::flush() {
     });
   }
   if (!unsent_.empty()) return stream_.await_room<&CallConnection::flush>(weak_from_this());
+  owner_->on_sent();
   if (!stream_.awaits_bytes()) read_on();  // reading may have waited for answers to be sent
 }
 

@@ -24,7 +24,7 @@ constexpr Duration kRedialPauseMax = std::chrono::seconds{1};
 struct CallServer::Inner {
   std::shared_ptr<Runtime> runtime;
   CallOptions options;
-  std::map<std::uint8_t, Handler> handlers = {};
+  std::map<std::uint8_t, Fn<void(CallInbound&, SharedBytes, CallRespond)>> handlers = {};
   std::size_t open_bytes = 0;  ///< of requests on all connections
 
   void log(LogLevel level, const std::string& text) const {
@@ -34,6 +34,7 @@ struct CallServer::Inner {
 
 /// A connection that a caller opened. Threads: the loop.
 class CallInbound final : public CallConnectionOwner,
+                          public UnsentAnswers,
                           public std::enable_shared_from_this<CallInbound> {
  public:
   CallInbound(std::shared_ptr<CallServer::Inner> server, std::unique_ptr<Stream> stream,
@@ -42,7 +43,10 @@ class CallInbound final : public CallConnectionOwner,
         closed_(std::move(closed)),
         connection_(std::make_shared<CallConnection>(server_->runtime, std::move(stream),
                                                      server_->options, *this)) {}
-  ~CallInbound() override { server_->open_bytes -= open_bytes_; }
+  ~CallInbound() override {
+    server_->open_bytes -= open_bytes_;
+    on_sent();
+  }
   CallInbound(const CallInbound&) = delete;
   CallInbound& operator=(const CallInbound&) = delete;
 
@@ -62,6 +66,17 @@ class CallInbound final : public CallConnectionOwner,
   }
   Instant heard_at() const { return connection_->heard_at(); }
   const std::string& remote() const { return connection_->remote(); }
+
+  const CallHello& caller() const { return caller_; }
+
+  std::size_t bytes() const override { return connection_->unsent_bytes(); }
+  void when_sent(Fn<void()> task) override {
+    sent_ = std::move(task);
+    if (bytes() == 0) on_sent();
+  }
+  void on_sent() override {
+    if (sent_) server_->runtime->loop().post(std::exchange(sent_, {}));
+  }
 
   bool takes_frames() const override {
     const bool has_room = open_calls_ == 0 || (open_calls_ < server_->options.open_calls_max &&
@@ -92,7 +107,7 @@ class CallInbound final : public CallConnectionOwner,
     };
     const auto handler = server_->handlers.find(frame.kind);
     if (handler != server_->handlers.end()) {
-      handler->second(caller_, std::move(body), std::move(respond));
+      handler->second(*this, std::move(body), std::move(respond));
     } else {
       respond(refused(Errc::unsupported_protocol,
                       "call kind " + std::to_string(frame.kind) +
@@ -138,6 +153,7 @@ class CallInbound final : public CallConnectionOwner,
 
   std::shared_ptr<CallServer::Inner> server_;
   Fn<void()> closed_;
+  Fn<void()> sent_ = {};
   std::shared_ptr<CallConnection> connection_;
   CallHello caller_ = {};
   TimerId hello_timer_ = {};
@@ -151,9 +167,15 @@ class CallServer::Port final : public CallPort {
       : server_(std::move(server)), streams_(std::move(streams)) {}
 
   void on(std::uint8_t kind, Handler handler) override {
-    server_->handlers[kind] = [handler = std::move(handler)](const CallHello&, SharedBytes body,
+    server_->handlers[kind] = [handler = std::move(handler)](CallInbound&, SharedBytes body,
                                                              CallRespond respond) mutable {
       handler(std::move(body), std::move(respond));
+    };
+  }
+  void on_paced(std::uint8_t kind, PacedHandler handler) override {
+    server_->handlers[kind] = [handler = std::move(handler)](CallInbound& from, SharedBytes body,
+                                                             CallRespond respond) mutable {
+      handler(std::move(body), std::move(respond), from.weak_from_this());
     };
   }
   std::unique_ptr<CallPeer> connect(const ServerAddress& to) override {
@@ -212,7 +234,10 @@ std::shared_ptr<const std::size_t> CallServer::open_bytes() const {
 }
 
 void CallServer::on(std::uint8_t kind, Handler handler) {
-  inner_->handlers[kind] = std::move(handler);
+  inner_->handlers[kind] = [handler = std::move(handler)](CallInbound& from, SharedBytes body,
+                                                          CallRespond respond) mutable {
+    handler(from.caller(), std::move(body), std::move(respond));
+  };
 }
 
 Result<void> CallServer::start() {

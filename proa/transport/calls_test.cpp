@@ -282,6 +282,34 @@ TEST_F(Calls, LargeAnswersAreSentAsTheCallerReadsThem) {
   EXPECT_EQ(heard.size(), 4 * (large.size() + 1));
 }
 
+TEST_F(Calls, TellAPacedHandlerWhenItsAnswersAreSentOrTheConnectionHasEnded) {
+  std::weak_ptr<UnsentAnswers> unsent;
+  int told = 0;
+  server->port()->on_paced(kKept, [&](SharedBytes body, CallRespond respond, auto of_caller) {
+    unsent = std::move(of_caller);
+    network.wires.back()->reply.quota = 0;
+    respond(std::move(body));
+    unsent.lock()->when_sent([&told] { ++told; });
+  });
+  connect();
+  call(kKept, "one");
+  settle();
+  EXPECT_EQ(unsent.lock()->bytes(), kCallFrameHeaderBytes + 3);
+  EXPECT_EQ(told, 0);
+  network.wires.back()->reply.quota = SIZE_MAX;
+  network.wires.back()->wake(*runtime);
+  settle();
+  EXPECT_EQ(heard, "one ");
+  EXPECT_EQ(told, 1);
+
+  call(kKept, "two");
+  settle();
+  server->stop();
+  settle();
+  EXPECT_TRUE(unsent.expired());
+  EXPECT_EQ(told, 2);
+}
+
 TEST_F(Calls, ToAServerThatClosesWithoutAHelloGetGrowingPauses) {
   server.reset();
   auto raw = layer("b");

@@ -22,6 +22,7 @@ class CallConnectionOwner {
   virtual bool takes_frames() const = 0;  ///< false: reading stops until read_on()
   virtual Result<void> on_hello(const CallHello& theirs) = 0;
   virtual Result<void> on_frame(const CallFrame& frame, SharedBytes body) = 0;
+  virtual void on_sent() {}  ///< no bytes are unsent. It must not close the connection
   virtual void on_end(const Error& why) = 0;  ///< the connection is closed
 };
 
