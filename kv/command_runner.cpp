@@ -150,17 +150,21 @@ StepReply CommandRunner::operator()(const SetManyCommand& command) {
 StepReply CommandRunner::operator()(const QueryStep& step) {
   const std::uint64_t seed = index_.value * kStepsPerTransactionMax + queries_++;
   const Query query = query_of(step);
-  const auto answer = [&](std::size_t& work_left, SetEscapes escapes) {
+  const auto answer = [&](std::size_t& work_left, std::size_t& key_bytes_left, SetEscapes escapes) {
     TableReader reader{table_, time_, time_, seed, work_left, escapes};
-    StepReply reply = reader.answer(query);
+    StepReply reply = reader.answer(query, key_bytes_left);
     work_left = reader.work_left();
     return reply;
   };
-  StepReply reply = answer(work_left_, SetEscapes::before_a_match);
-  if (step.kind == QueryKind::range) range_copies_.unshare(std::get<SharedBytes>(reply));
   const std::string_view pattern = text_of(step.pattern);
-  if (pattern.find('\\', pattern.find('[')) == std::string_view::npos) return reply;
-  return answer(repeated_work_left_, SetEscapes::everywhere);
+  if (pattern.find('\\', pattern.find('[')) != std::string_view::npos) {
+    std::size_t no_keys = 0;
+    answer(work_left_, no_keys, SetEscapes::before_a_match);
+    return answer(repeated_work_left_, key_bytes_left_, SetEscapes::everywhere);
+  }
+  StepReply reply = answer(work_left_, key_bytes_left_, SetEscapes::before_a_match);
+  if (step.kind == QueryKind::range) range_copies_.unshare(std::get<SharedBytes>(reply));
+  return reply;
 }
 
 StepReply CommandRunner::operator()(const ExpireCommand&) { return Ok{}; }

@@ -40,5 +40,7 @@ inline constexpr std::size_t kKeysToMatchMax = std::size_t{256} << 10;
 /// Of the keys that SCAN or KEYS replies.
 inline constexpr std::size_t kScannedBytesMax = std::size_t{1} << 20;
 inline constexpr std::size_t kMatchingBytesMax = std::size_t{32} << 20;
+/// Of the keys that all queries of a transaction find. Only replies depend on it.
+inline constexpr std::size_t kFoundKeyBytesMax = std::size_t{128} << 20;
 
 }  // namespace proa::kv

@@ -155,6 +155,43 @@ TEST(Keys, AreRefusedWhenThereAreTooMany) {
               HasSubstr("use SCAN"));
 }
 
+TEST(Keys, ThatATransactionFindsHaveALimitInBytes) {
+  constexpr std::size_t kFitting = kFoundKeyBytesMax / kKeyBytesMax;
+  Store store;
+  set(store, std::string(kKeyBytesMax, 'k'));
+  for (const QueryKind kind : {QueryKind::matching, QueryKind::scan, QueryKind::random_key}) {
+    TransactionCommand command;
+    command.steps.assign(kFitting + 1, QueryStep{.kind = kind, .numbers = {0, 10}});
+    command.steps.emplace_back(QueryStep{.kind = QueryKind::key_count});
+    const Reply reply = apply(store, command);
+    const std::vector<StepReply>& replies = std::get<Replies>(reply).all;
+    EXPECT_FALSE(std::holds_alternative<Refusal>(replies.at(kFitting - 1)));
+    EXPECT_THAT(std::get<Refusal>(replies.at(kFitting)).text, HasSubstr("several transactions"));
+    EXPECT_EQ(replies.back(), StepReply{std::int64_t{1}});
+  }
+  TransactionCommand matched_twice;
+  matched_twice.steps.assign(kFitting / 2 + 1,
+                             QueryStep{.kind = QueryKind::matching, .pattern = view_of("[\\k]*")});
+  const Reply reply = apply(store, matched_twice);
+  EXPECT_TRUE(std::holds_alternative<Values>(std::get<Replies>(reply).all.back()));
+}
+
+// The work that is left decides on later writes, which all releases must execute alike.
+TEST(Keys, BeyondThatLimitCostTheSameWork) {
+  Table table;
+  for (int number = 0; number < 10; ++number)
+    table.put(view_of(name(number)), {.value = SharedBytes::copy_of("v")});
+  for (const QueryKind kind : {QueryKind::matching, QueryKind::scan, QueryKind::random_key}) {
+    const Query query{.kind = kind, .numbers = {0, 10}, .pattern = SharedBytes::copy_of("k*")};
+    TableReader refusing{table, {}, {}, 1};
+    std::size_t key_bytes = 1;
+    EXPECT_TRUE(std::holds_alternative<Refusal>(refusing.answer(query, key_bytes)));
+    TableReader answering{table, {}, {}, 1};
+    EXPECT_FALSE(std::holds_alternative<Refusal>(answering.answer(query)));
+    EXPECT_EQ(refusing.work_left(), answering.work_left());
+  }
+}
+
 TEST(RandomKey, ReturnsEveryKeyAtTimes) {
   Store store;
   EXPECT_EQ(store.answer({.kind = QueryKind::random_key}), Reply{Nil{}});

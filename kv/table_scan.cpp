@@ -59,6 +59,22 @@ StepReply page(std::uint64_t next, std::vector<Part> keys) {
 
 }  // namespace
 
+StepReply TableReader::answer(const Query& query, std::size_t& key_bytes_left) {
+  found_bytes_ = 0;
+  found_bytes_max_ = key_bytes_left;
+  StepReply reply = answer(query);
+  key_bytes_left -= std::min(key_bytes_left, found_bytes_);
+  if (found_bytes_ <= found_bytes_max_) return reply;
+  return Refusal{"ERR the keys that the transaction finds have more than " +
+                 std::to_string(kFoundKeyBytesMax) + " bytes; use several transactions"};
+}
+
+/// Empty beyond the limit.
+SharedBytes TableReader::copy_of_found(std::string_view key) {
+  found_bytes_ += key.size();
+  return found_bytes_ <= found_bytes_max_ ? SharedBytes::copy_of(key) : SharedBytes{};
+}
+
 /// Also false if no work is left.
 bool TableReader::fits(const SharedBytes& pattern, KeyView key) {
   if (!take_work(kWorkPerKey)) return false;
@@ -91,7 +107,7 @@ StepReply TableReader::scan(const Query& query) {
     }
     if (is_wanted && is_live(record.deadline)) {
       bytes += key.text.size();
-      found.emplace_back(SharedBytes::copy_of(key.text));
+      found.emplace_back(copy_of_found(key.text));
     }
     return true;
   });
@@ -121,7 +137,7 @@ StepReply TableReader::matching(const SharedBytes& pattern) {
                         std::to_string(kMatchingBytesMax) + " bytes; use SCAN"};
       return false;
     }
-    found.emplace_back(SharedBytes::copy_of(key.text));
+    found.emplace_back(copy_of_found(key.text));
     return true;
   });
   if (refused) return *std::move(refused);
@@ -134,7 +150,7 @@ StepReply TableReader::random_key() {
   for (int draw = 0; draw < kDrawsMax && table_.size() > 0; ++draw) {
     if (!take_work(kShards)) return too_much_work();
     const Record& record = key_at(table_.shards(), random.below(table_.size()));
-    if (is_live(record.deadline)) return SharedBytes::copy_of(record.key().text);
+    if (is_live(record.deadline)) return copy_of_found(record.key().text);
   }
   return Nil{};
 }

@@ -49,6 +49,7 @@ class CommandRunner {
   std::uint64_t queries_ = 0;
   std::size_t work_left_ = kWorkMax;
   std::size_t repeated_work_left_ = kWorkMax;  ///< for patterns that are matched a second time
+  std::size_t key_bytes_left_ = kFoundKeyBytesMax;
   RangeCopies range_copies_{RangeCopies::kEntryBytesMax};
 };
 

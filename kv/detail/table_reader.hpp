@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 #include "kv/detail/table.hpp"
@@ -30,6 +31,9 @@ class TableReader {
         escapes_(escapes) {}
 
   StepReply answer(const Query& query);
+  /// Refuses the query if the keys that it finds have more than `key_bytes_left`, which it lowers.
+  /// The work of the query is the same then.
+  StepReply answer(const Query& query, std::size_t& key_bytes_left);
   /// The answer must not be used before another entry of the log, see Store::answer.
   bool needs_entry() const { return needs_entry_; }
   std::size_t work_left() const { return work_left_; }
@@ -40,6 +44,7 @@ class TableReader {
   /// False: nothing is left.
   bool take_work(std::size_t amount);
   bool fits(const SharedBytes& pattern, KeyView key);
+  SharedBytes copy_of_found(std::string_view key);
   StepReply value_of(ByteView key);
   Values values_of(const std::vector<SharedBytes>& keys);
   std::int64_t count_existing(const std::vector<SharedBytes>& keys);
@@ -62,6 +67,8 @@ class TableReader {
   std::uint64_t seed_;
   std::size_t work_left_;
   SetEscapes escapes_;
+  std::size_t found_bytes_ = 0;  ///< of keys
+  std::size_t found_bytes_max_ = kFoundKeyBytesMax;
   bool needs_entry_ = false;
 };
 
