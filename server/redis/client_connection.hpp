@@ -87,6 +87,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void submit_batches();
 
   // In client_writes.cpp.
+  std::size_t padding_of(const DataRequest& request) const;
   void add_write(const SharedBytes& entry, Route route, ExpectedReply expected);
   std::optional<CombinedWrites::Size> size_if_combined(const DataRequest& request,
                                                        std::size_t bytes) const;

@@ -192,6 +192,29 @@ TEST_F(ClientConnectionTest, CountsTheZerosThatSetrangeMayAdd) {
   EXPECT_THAT(take_received(client), HasSubstr("-OOM"));
 }
 
+TEST_F(ClientConnectionTest, RefusesAPipelineOfCopiesAtTheMemoryLimit) {
+  start({.memory_max = 20000});
+  Client& client = connect();
+  send(client, "SETRANGE k 6000 x\r\n");
+  answer();
+  for (int key = 0; key < 10; ++key)
+    client.to_send += "COPY k " + std::to_string(key) + "\r\n";
+  settle();
+  for (int round = 0; round < 5; ++round)
+    answer();
+  EXPECT_EQ(replica->store.key_count(), 5U);
+  EXPECT_THAT(take_received(client), HasSubstr("-OOM"));
+}
+
+TEST_F(ClientConnectionTest, TakesAsManyCopiesAsLargeValuesFit) {
+  start({.memory_max = 5 * kv::kValueBytesMax + 20000});
+  Client& client = connect();
+  for (int key = 0; key < 10; ++key)
+    client.to_send += "COPY k " + std::to_string(key) + "\r\n";
+  settle();
+  EXPECT_EQ(replica->writes.size(), 5U);
+}
+
 TEST_F(ClientConnectionTest, CountsACompressedDumpByItsValue) {
   start({.bytes_in_flight_max = 10000});
   Client& client = connect();

@@ -12,7 +12,23 @@ namespace proa::server {
 namespace {
 /// More reads cost the servers more in the log than a write gains.
 constexpr std::size_t kReadsToLogMax = 8;
+constexpr std::uint64_t kOpenCopiesMin = 2;
 }  // namespace
+
+/// What a write counts for memory that it may need beyond its request. For SETRANGE these are the
+/// zeros before its offset. COPY may store a value of any size, so as many of them fill
+/// bytes_in_flight_max as such values fit below memory_max.
+std::size_t ClientConnection::padding_of(const DataRequest& request) const {
+  const auto* const command = std::get_if<kv::Command>(&request);
+  if (const auto* const range = std::get_if<kv::SetRangeCommand>(command))
+    return std::min<std::uint64_t>(range->offset, kv::kValueBytesMax);
+  const ServerContext& server = *session_.server;
+  if (std::get_if<kv::CopyCommand>(command) == nullptr || server.options.memory_max == 0) return 0;
+  const std::uint64_t left =
+      server.options.memory_max - std::min(server.options.memory_max, server.used_memory());
+  const std::uint64_t copies = std::max<std::uint64_t>(left / kv::kValueBytesMax, kOpenCopiesMin);
+  return server.options.bytes_in_flight_max / copies;
+}
 
 void ClientConnection::add_write(const SharedBytes& entry, Route route, ExpectedReply expected) {
   end_combining();

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <span>
 #include <string_view>
 #include <type_traits>
@@ -18,12 +17,6 @@ using Arguments = std::span<const SharedBytes>;  ///< the first is the command's
 
 /// A write, a read, or the reason for a refusal.
 using DataRequest = std::variant<kv::Command, kv::Query, kv::Refusal>;
-
-/// The zeros that SETRANGE may put before its offset. They need memory, but are not in the request.
-inline std::size_t padding_of(const DataRequest& request) {
-  const auto* const range = std::get_if<kv::SetRangeCommand>(std::get_if<kv::Command>(&request));
-  return range == nullptr ? 0 : std::min<std::uint64_t>(range->offset, kv::kValueBytesMax);
-}
 
 /// The step points into the request.
 inline kv::Step step_of(const DataRequest& request) {

@@ -37,7 +37,7 @@ struct ExpectedReply {
   resp::Protocol protocol = resp::Protocol::resp2;
   Route route = Route::server;
   std::size_t request_bytes = 0;
-  std::size_t padding_bytes = 0;  ///< see padding_of()
+  std::size_t padding_bytes = 0;  ///< see ClientConnection::padding_of()
   bool is_silent = false;         ///< it is not sent
   bool shares_values = false;     ///< with the store, so it needs no memory for them
   std::uint16_t held_bytes = 0;   ///< see ReplyQueue::holds_back()
