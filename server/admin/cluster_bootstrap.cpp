@@ -191,7 +191,7 @@ void ClusterBootstrap::on_membership(std::size_t which, Result<SharedBytes> answ
 }
 
 void ClusterBootstrap::on_all_memberships() {
-  const Peer* member = nullptr;
+  std::vector<const Peer*> members;
   std::string foreign;
   for (const Peer& peer : peers_) {
     if (!*peer.membership || (**peer.membership).kind != Membership::Kind::member) continue;
@@ -201,10 +201,15 @@ void ClusterBootstrap::on_all_memberships() {
       foreign = peer.server.name + " (" + why + "). Correct the list of --cluster";
       continue;
     }
-    member = &peer;
-    if ((**peer.membership).configuration.is_member(options_.id)) break;
+    if ((**peer.membership).configuration.is_member(options_.id))
+      return on_existing_cluster(**peer.membership, peer.server.address);
+    members.push_back(&peer);
   }
-  if (member != nullptr) return on_existing_cluster(**member->membership, member->server.address);
+  if (!members.empty()) {
+    // In turn, since one may be removed or cut off, and know no leader.
+    const Peer& member = *members[(members.size() - 1 + refused_additions_) % members.size()];
+    return on_existing_cluster(**member.membership, member.server.address);
+  }
   if (!foreign.empty()) return retry_later(std::move(foreign));
   if (!is_first()) {
     return retry_later(first_name() + ", the first listed server, to bootstrap the cluster");
@@ -276,14 +281,15 @@ void ClusterBootstrap::request_addition(const ServerAddress& address) {
                       {.kind = CallKind::add,
                        .body = CallWriter{}.u64(0).server(own).take(),
                        .limit = options_.call_limit},
-                      [weak = weak_from_this()](const Result<SharedBytes>& answer) {
+                      [weak = weak_from_this(), address](const Result<SharedBytes>& answer) {
                         const auto self = weak.lock();
                         if (self == nullptr) return;
                         self->addition_requested_ = false;
                         if (answer) return;
+                        ++self->refused_additions_;
                         self->options_.logger->log(
-                            LogLevel::info,
-                            "the cluster has not added this server yet: " + answer.error().detail);
+                            LogLevel::info, "the cluster has not added this server yet, asked at " +
+                                                address.value + ": " + answer.error().detail);
                       });
 }
 

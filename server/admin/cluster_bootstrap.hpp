@@ -113,6 +113,7 @@ class ClusterBootstrap : public std::enable_shared_from_this<ClusterBootstrap> {
   Done done_ = {};
   TimerId timer_ = {};
   std::size_t unanswered_ = 0;
+  std::size_t refused_additions_ = 0;
   std::string waits_for_ = {};
   std::string logged_ = {};   ///< the last waits_for_ in the log
   std::string refusal_ = {};  ///< the last peer that did not persist the configuration, and why

@@ -201,7 +201,7 @@ TEST_F(BootstrapOfThree, AServerThatLostItsDiskWaitsUntilItIsAdded) {
   EXPECT_TRUE((**processes["n1"].ended).joins);
 }
 
-// The first member that it asks is not the leader, but names it.
+// The first member that it asks knows no leader. The second one names it.
 TEST_F(BootstrapOfThree, AServerWithANewNameAsksTheLeaderToAddIt) {
   for (const ListedServer& listed : cluster)
     start(listed.name);
@@ -212,10 +212,11 @@ TEST_F(BootstrapOfThree, AServerWithANewNameAsksTheLeaderToAddIt) {
     processes[name].server->on(
         static_cast<std::uint8_t>(CallKind::add),
         [this, name](const CallHello&, const SharedBytes& body, CallRespond respond) {
-          if (name != "n3") {
+          if (name == "n3") return respond(refused(Errc::not_leader, "it was removed"));
+          if (name == "n1") {
             return respond(fail(Error{.code = Errc::not_leader,
                                       .outcome = Outcome::not_executed,
-                                      .leader = Server{.id = id_of("n3"), .address = {"h3:1"}}}));
+                                      .leader = Server{.id = id_of("n2"), .address = {"h2:1"}}}));
           }
           CallReader reader{body};
           reader.u64();

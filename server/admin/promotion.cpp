@@ -10,6 +10,11 @@ namespace {
 constexpr Duration kPause = std::chrono::milliseconds{250};
 /// Each move waits so long if the old address is silent.
 constexpr Duration kOldAddressLimit = std::chrono::seconds{1};
+
+/// No leader has reached this server yet, perhaps because it has asked with a wrong address.
+bool knows_no_member(const Status& status) {
+  return !status.leader && status.latest_configuration.configuration.empty();
+}
 }  // namespace
 
 void Promotion::start(Done done) {
@@ -42,7 +47,7 @@ void Promotion::check() {
   const bool has_moved = listed != nullptr && listed->address != goal_.address;
   if (has_moved && !std::exchange(checked_old_address_, true))
     return check_old_address(listed->address);
-  if (!status.leader && members.empty()) return check_later();
+  if (knows_no_member(status) && goal_.others.empty()) return check_later();
   find_leader(leader_or_member(status));
 }
 
@@ -74,6 +79,7 @@ Server Promotion::wanted(const Server& listed) const {
 /// do; each is asked in turn.
 ServerAddress Promotion::leader_or_member(const Status& status) {
   if (status.leader) return status.leader->address;
+  if (knows_no_member(status)) return goal_.others[asked_++ % goal_.others.size()];
   const std::vector<Server>& members = status.latest_configuration.configuration.servers;
   const Server& next = members[asked_++ % members.size()];
   return next.id == goal_.id ? members[asked_++ % members.size()].address : next.address;
@@ -117,9 +123,12 @@ void Promotion::on_leader(const ServerAddress& leader, const Status& status) {
     }
     return check_later();  // an operator may add it again
   }
-  const Server changed = wanted(*listed);
+  Server changed = wanted(*listed);
+  // The leader would take this server for stopped, and give it the vote at once.
+  if (knows_no_member(raft_.status())) changed.suffrage = listed->suffrage;
   if (changed == *listed) return check_later();  // the entry is on its way here
   if (changed.address == listed->address) return request_change(leader, changed, members.index);
+  if (!std::exchange(checked_old_address_, true)) return check_old_address(listed->address);
   // With a mistyped address the cluster would lose this server.
   request_status(goal_.address,
                  [this, leader, changed, based_on = members.index](const ServerStatus& there) {

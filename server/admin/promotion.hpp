@@ -3,6 +3,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "proa/base/logger.hpp"
 #include "proa/node/raft.hpp"
@@ -22,8 +23,9 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   struct Goal {
     ServerId id = {};
     ServerAddress address = {};
-    bool wants_vote = false;  ///< false: the suffrage stays as the leader lists it
-    std::string list = {};    ///< Membership::cluster of this process
+    bool wants_vote = false;                 ///< false: the suffrage stays as the leader lists it
+    std::string list = {};                   ///< Membership::cluster of this process
+    std::vector<ServerAddress> others = {};  ///< of that list; asked while no member is known
   };
 
   Promotion(std::shared_ptr<Runtime> runtime, Raft& raft, std::shared_ptr<LeaderCalls> calls,

@@ -361,14 +361,16 @@ void ServerProcess::correct_membership(const Configuration& members) {
   if (promotion_ != nullptr && promotion_->running()) return;
   const bool is_new = data_->identity().bootstrap != BootstrapState::done;
   const bool joins = data_->identity().bootstrap == BootstrapState::joining;
-  const Promotion::Goal goal{.id = data_->identity().id(),
-                             .address = peer_port_->local_address(),
-                             .wants_vote = joins,
-                             .list = info().cluster};
+  Promotion::Goal goal{.id = data_->identity().id(),
+                       .address = peer_port_->local_address(),
+                       .wants_vote = joins,
+                       .list = info().cluster};
   const Server* const listed = members.find(goal.id);
   if (listed == nullptr && was_member_) return;
   const bool has_moved = listed != nullptr && listed->address != goal.address;
   if (!is_new && !has_moved) return;
+  for (const ListedServer& other : settings_.cluster)
+    if (other.name != settings_.name) goal.others.push_back(other.address);
   promotion_ = std::make_shared<Promotion>(runtime_, *raft_, calls_to_members(), goal, logger_);
   promotion_->start([this, is_new, joins, has_moved](Result<void> done) {
     if (!done) return (*failed_)(std::move(done).error());
