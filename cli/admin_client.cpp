@@ -84,6 +84,7 @@ Result<server::ServerStatus> first_answer(const std::vector<std::string>& endpoi
 }  // namespace
 
 bool share_a_cluster(const server::ServerStatus& a, const server::ServerStatus& b) {
+  if (are_different(a.raft.cluster, b.raft.cluster)) return false;
   const Configuration& of_a = a.raft.latest_configuration.configuration;
   const Configuration& of_b = b.raft.latest_configuration.configuration;
   // A removed server and one that joined later do not list each other.

@@ -59,7 +59,7 @@ void mark_diverged(ClusterView& view, AdminClient& client) {
   const auto later = client.status_at(view.leader->address);
   if (!later || later->raft.role != Role::leader || later->raft.term != view.term) return;
   for (MemberView& member : view.members)
-    member.has_diverged = diverges(later->raft, member);
+    member.has_diverged = member.has_diverged || diverges(later->raft, member);
 }
 
 }  // namespace
@@ -164,6 +164,7 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
     view.commit_index = std::max(view.commit_index, status->raft.commit_index);
   const Status& source = newest(known, view.term).raft;
   const ConfigurationAt& configuration = source.latest_configuration;
+  view.cluster = source.cluster;
   view.configuration_index = configuration.index;
   view.is_changing = source.role == Role::leader && source.commit_index < configuration.index;
 
@@ -173,6 +174,8 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
       member.unreachable = answer->second ? "" : answer->second.error().detail;
       if (answer->second) member.status = *answer->second;
     }
+    member.has_diverged =
+        member.has_own_data() && are_different(view.cluster, member.status->raft.cluster);
     const bool leads = member.has_own_data() && member.status->raft.role == Role::leader &&
                        member.status->raft.term == view.term;
     if (leads) view.leader = server;

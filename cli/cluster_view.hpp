@@ -14,7 +14,7 @@ struct MemberView {
   Server server = {};
   std::optional<server::ServerStatus> status = {};
   std::string unreachable = {};  ///< why there is no status
-  bool has_diverged = false;     ///< see diverges_from
+  bool has_diverged = false;     ///< see diverges_from; or it belongs to another cluster
   bool is_behind = false;        ///< see mark_behind
 
   bool has_own_data() const { return status && status->id == server.id && !has_diverged; }
@@ -29,6 +29,7 @@ struct MemberView {
 /// The state of a cluster, put together from the status of each member.
 struct ClusterView {
   std::vector<MemberView> members = {};  ///< in the order of the configuration
+  ClusterId cluster = {};                ///< 0: not known
   LogIndex configuration_index = {};
   bool is_changing = false;           ///< a leader has not yet committed this configuration
   Term term = {};                     ///< see term_of_cluster

@@ -1,5 +1,6 @@
 #include <CLI/CLI.hpp>
 #include <boost/json.hpp>
+#include <utility>
 
 #include "cli/cluster_options.hpp"
 #include "server/admin/identity.hpp"
@@ -137,10 +138,36 @@ const Server* earlier_at(const ClusterView& view, const Server& added) {
   return found == view.members.end() ? nullptr : &found->server;
 }
 
+/// Waits until the leader has surely heard from a new nonvoter: it has the leader's log, or has
+/// known the leader for a while.
+Exit wait_for_contact(AdminClient& client, const ClusterView& view, const Server& added) {
+  constexpr Duration kPause = std::chrono::milliseconds{20};
+  constexpr Duration kKnownFor = std::chrono::seconds{3};
+  constexpr std::chrono::seconds kLimit{30};
+  Instant known_since = Instant::never();
+  std::string waits_for;
+  for (const Instant limit = client.now() + kLimit; client.now() < limit; client.wait(kPause)) {
+    const auto status = client.status_at(added.address);
+    waits_for = status ? status->waits_for : "";
+    if (!status || status->id != added.id || !status->raft.leader) continue;
+    known_since = std::min(known_since, client.now());
+    const bool has_log = view.configuration_index <= status->raft.durable_index;
+    if (has_log || known_since + kKnownFor <= client.now()) return Exit::ok;
+  }
+  return report(Exit::unknown_outcome,
+                added.id.value + " is added without a vote, and has not heard from the leader in " +
+                    to_string(kLimit) + (waits_for.empty() ? "" : ": it waits for " + waits_for),
+                "see its log, and check that the leader can reach " + added.address.value +
+                    ". Then repeat the command");
+}
+
 /// Adds `server`, gives a member its new address or a vote, or replaces the member whose data is
 /// lost. Tries again if the configuration has changed meanwhile: a server that waits to be
-/// added also asks for it by itself.
-Exit add_server(const ClusterOptions& options, AdminClient& client, const Server& server) {
+/// added also asks for it by itself. A server that `is_waiting` runs no Raft until it is listed. It
+/// becomes a nonvoter first: the leader would take it for stopped, and give it the vote at once.
+Exit add_server(const ClusterOptions& options, AdminClient& client, const Server& server,
+                bool is_waiting) {
+  bool vote_waits = is_waiting && server.suffrage == Suffrage::voter;
   bool has_waited = false;  // as a nonvoter that catches up
   for (int attempt = 0;; ++attempt) {
     const auto view = look_at_cluster(client);
@@ -154,6 +181,13 @@ Exit add_server(const ClusterOptions& options, AdminClient& client, const Server
       return report(Exit::failed, server.id.value + " was removed before it had caught up",
                     "to add it all the same, repeat the command");
     }
+    if (member != view->members.end() && std::exchange(vote_waits, false) &&
+        member->server.address == server.address) {
+      if (const Exit heard = wait_for_contact(client, *view, server); heard != Exit::ok)
+        return heard;
+    }
+    Server listed = server;
+    if (vote_waits) listed.suffrage = Suffrage::nonvoter;
     const Server* const earlier = earlier_at(*view, server);
     if (earlier != nullptr && earlier->suffrage == Suffrage::voter) {
       const Exit safe = refuse_if_unsafe(client, *view, *earlier, "replacing " + earlier->id.value,
@@ -163,12 +197,14 @@ Exit add_server(const ClusterOptions& options, AdminClient& client, const Server
     const auto answer =
         earlier != nullptr
             ? client.call_leader(CallKind::remove, body_of(view->configuration_index, earlier->id))
-            : client.call_leader(CallKind::add, body_of(view->configuration_index, server));
+            : client.call_leader(CallKind::add, body_of(view->configuration_index, listed));
     const bool has_changed = !answer && answer.error().code == Errc::configuration_changed;
     has_waited = has_waited || (has_changed && answer.error().outcome == Outcome::unknown);
     if (has_changed && attempt < kChangesSeenMax) continue;
-    if (!answer || earlier == nullptr) return print_change(options, "added", server, answer);
-    if (!options.json) print_change(options, "removed", *earlier, answer);
+    const bool is_last = earlier == nullptr && !vote_waits;
+    if (!answer || is_last) return print_change(options, "added", server, answer);
+    has_waited = has_waited || earlier == nullptr;
+    if (earlier != nullptr && !options.json) print_change(options, "removed", *earlier, answer);
   }
 }
 
@@ -176,6 +212,12 @@ Exit add_member_at(const ClusterOptions& options, const std::string& address, bo
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto asked = client.status_at({address});
     if (!asked) return report(asked.error());
+    if (are_different(view.cluster, asked->raft.cluster)) {
+      return report(Exit::refused,
+                    asked->id.value + " belongs to another cluster, or was left out of a recovery",
+                    "stop it and move its data directory aside, which may have writes of its own. "
+                    "Then start it with the members of this cluster in --cluster");
+    }
     const auto member = view.find(asked->id.value);
     const bool is_voter = member && member->suffrage == Suffrage::voter;
     if (nonvoter && is_voter) {
@@ -189,7 +231,8 @@ Exit add_member_at(const ClusterOptions& options, const std::string& address, bo
         options, client,
         {.suffrage = nonvoter || is_moved_nonvoter ? Suffrage::nonvoter : Suffrage::voter,
          .id = asked->id,
-         .address = {address}});
+         .address = {address}},
+        /*is_waiting=*/asked->raft.latest_configuration.configuration.empty());
   });
 }
 

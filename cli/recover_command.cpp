@@ -71,10 +71,18 @@ std::string reason_of(const Error& error) {
   return error.detail.substr(0, error.detail.find("; "));
 }
 
-/// Refuses if one of `servers` may run. Together they could still be the cluster that is to be
-/// replaced. `unreached` gets a row for each one that accepts no connection.
-Exit refuse_unless_stopped(const std::vector<Server>& servers, const RecoverOptions& options,
-                           Rows& unreached) {
+/// Whether `status` is that of a later member of the old cluster. One that waits to be added has no
+/// configuration.
+bool lists_one_of(const server::ServerStatus& status, const Configuration& old) {
+  return std::ranges::any_of(status.raft.latest_configuration.configuration.servers,
+                             [&old](const Server& server) { return old.is_member(server.id); });
+}
+
+/// Refuses if one of `servers` may run, or a later member of `old` at its address. Together they
+/// could still be the cluster that is to be replaced. `unreached` gets a row for each one that
+/// accepts no connection.
+Exit refuse_unless_stopped(const std::vector<Server>& servers, const Configuration& old,
+                           const RecoverOptions& options, Rows& unreached) {
   const auto client = AdminClient::create({}, options.tls.options());
   if (!client) return report(client.error());
   const auto plain = AdminClient::create({});
@@ -88,7 +96,8 @@ Exit refuse_unless_stopped(const std::vector<Server>& servers, const RecoverOpti
   std::vector<Server> running;
   for (std::size_t which = 0; which < servers.size(); ++which) {
     const auto& status = statuses[which];
-    if (status && status->id == servers[which].id) running.push_back(servers[which]);
+    if (status && (status->id == servers[which].id || lists_one_of(*status, old)))
+      running.push_back({.id = status->id});
     if (status || status.error().code == Errc::protocol_error) continue;
     const std::string& address = addresses[which].value;
     if (!listens[which]) unreached.push_back({servers[which].id.value, reason_of(status.error())});
@@ -154,7 +163,8 @@ Exit recover(const RecoverOptions& options) {
 
   const std::vector<Server> stopped = others(*recovery, *members);
   Rows unreached;
-  if (const Exit safe = refuse_unless_stopped(stopped, options, unreached); safe != Exit::ok)
+  if (const Exit safe = refuse_unless_stopped(stopped, recovery->members(), options, unreached);
+      safe != Exit::ok)
     return safe;
   show_plan(*recovery, *members, options.data);
   if (!unreached.empty()) {
@@ -169,7 +179,8 @@ Exit recover(const RecoverOptions& options) {
                     "scripts confirm with --yes");
     }
     // A member may have started while the question was open.
-    if (const Exit safe = refuse_unless_stopped(stopped, options, unreached); safe != Exit::ok)
+    if (const Exit safe = refuse_unless_stopped(stopped, recovery->members(), options, unreached);
+        safe != Exit::ok)
       return safe;
   }
   if (const auto done = recovery->run(*members, std::make_shared<Warnings>()); !done)

@@ -113,6 +113,7 @@ SharedBytes encode(const ServerStatus& status) {
   writer.flag(status.contact_milliseconds.has_value());
   writer.u64(status.contact_milliseconds.value_or(0));
   encode(status.raft, writer);
+  writer.u64(status.raft.cluster.value);
   return writer.take();
 }
 
@@ -129,6 +130,7 @@ Result<ServerStatus> decode_status(ByteView bytes) {
   const std::uint64_t contact = reader.u64();
   if (has_contact) status.contact_milliseconds = contact;
   status.raft = decode_raft_status(reader, known);
+  if (reader.left() > 0) status.raft.cluster = {reader.u64()};  // not from older releases
   PROA_TRY(reader.finish("a status"));
   if (!known) return unknown_value("a status");
   return status;

@@ -29,6 +29,7 @@ TEST(AdminMessages, AStatusDecodesAsEncodedAndNotTruncated) {
                       .contact_milliseconds = 18};
   status.raft.role = Role::leader;
   status.raft.term = {7};
+  status.raft.cluster = {12};
   status.raft.leader = Server{.id = {"a#1"}, .address = {"h:1"}};
   status.raft.last_log = {.term = {7}, .index = {100}};
   status.raft.applied_index = {99};
@@ -42,8 +43,11 @@ TEST(AdminMessages, AStatusDecodesAsEncodedAndNotTruncated) {
   EXPECT_EQ(read.client_address, "h:7400");
   EXPECT_EQ(read.contact_milliseconds, 18U);
   EXPECT_TRUE(equal(encode(read), bytes));
+  EXPECT_EQ(read.raft.cluster, ClusterId{12});
+  const std::size_t of_older_releases = bytes.size() - 8;
   for (std::size_t size = 0; size < bytes.size(); ++size)
-    EXPECT_FALSE(decode_status(bytes.view().first(size))) << size;
+    EXPECT_EQ(decode_status(bytes.view().first(size)).has_value(), size == of_older_releases)
+        << size;
 }
 
 TEST(AdminMessages, AKindOfANewerVersionIsRefused) {
