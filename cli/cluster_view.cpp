@@ -73,6 +73,12 @@ std::size_t ClusterView::voters_reached() const {
       members, [](const MemberView& member) { return is_voter(member) && member.takes_part(); }));
 }
 
+const MemberView* ClusterView::member(const ServerId& id) const {
+  const auto found =
+      std::ranges::find(members, id, [](const MemberView& at) { return at.server.id; });
+  return found == members.end() ? nullptr : &*found;
+}
+
 Result<Server> ClusterView::find(std::string_view name) const {
   if (members.empty()) {
     return refused(Errc::not_leader,

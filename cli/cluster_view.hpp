@@ -41,6 +41,7 @@ struct ClusterView {
   std::size_t voters_reached() const;
   std::size_t quorum() const { return voters() / 2 + 1; }
   bool has_quorum() const { return voters() > 0 && voters_reached() >= quorum(); }
+  const MemberView* member(const ServerId& id) const;  ///< nullptr: it is none
   /// A member by its name or its whole id. Errors: invalid_config, no member or several have it;
   /// not_leader, the members are not known.
   Result<Server> find(std::string_view name) const;

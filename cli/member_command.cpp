@@ -85,7 +85,9 @@ Exit refuse_without_quorum(AdminClient& client, ClusterView view, const Server& 
   if (voters == 0) return report(Exit::refused, change + " would leave no voter");
   if (!diverged.empty()) {
     return report(Exit::refused, change + " would leave no quorum: " + diverged + " has other data",
-                  "replace " + diverged +
+                  "compare with proa status at that server: the endpoint may have missed a "
+                  "recovery. Otherwise replace " +
+                      diverged +
                       " first, once the other voters have a quorum. If they are lost, see proa "
                       "recover --help");
   }
@@ -138,24 +140,39 @@ const Server* earlier_at(const ClusterView& view, const Server& added) {
   return found == view.members.end() ? nullptr : &found->server;
 }
 
-/// Waits until the leader has surely heard from a new nonvoter: it has the leader's log, or has
-/// known the leader for a while.
-Exit wait_for_contact(AdminClient& client, const ClusterView& view, const Server& added) {
+/// The server answers, but no leader has reached it. It may not run Raft yet.
+bool is_waiting(const server::ServerStatus& status) {
+  return status.raft.latest_configuration.configuration.empty();
+}
+
+Exit report_early_removal(const ServerId& id) {
+  return report(Exit::failed, id.value + " was removed before it had caught up",
+                "to add it all the same, repeat the command");
+}
+
+/// Waits until the leader has heard from a new nonvoter, which has the leader's configuration then
+/// or has known the leader for a while. Before that the leader takes it for stopped, and would give
+/// it a vote at once.
+Exit wait_for_contact(AdminClient& client, const Server& added) {
   constexpr Duration kPause = std::chrono::milliseconds{20};
   constexpr Duration kKnownFor = std::chrono::seconds{3};
   constexpr std::chrono::seconds kLimit{30};
   Instant known_since = Instant::never();
   std::string waits_for;
   for (const Instant limit = client.now() + kLimit; client.now() < limit; client.wait(kPause)) {
-    const auto status = client.status_at(added.address);
-    waits_for = status ? status->waits_for : "";
-    if (!status || status->id != added.id || !status->raft.leader) continue;
+    const auto view = look_at_cluster(client);
+    if (!view || !view->leader) continue;
+    const MemberView* const member = view->member(added.id);
+    if (member == nullptr) return report_early_removal(added.id);
+    if (!member->has_own_data()) continue;
+    waits_for = member->status->waits_for;
+    if (!member->status->raft.leader) continue;
     known_since = std::min(known_since, client.now());
-    const bool has_log = view.configuration_index <= status->raft.durable_index;
+    const bool has_log = view->configuration_index <= member->status->raft.durable_index;
     if (has_log || known_since + kKnownFor <= client.now()) return Exit::ok;
   }
   return report(Exit::unknown_outcome,
-                added.id.value + " is added without a vote, and has not heard from the leader in " +
+                added.id.value + " has no vote yet, since no leader has reached it within " +
                     to_string(kLimit) + (waits_for.empty() ? "" : ": it waits for " + waits_for),
                 "see its log, and check that the leader can reach " + added.address.value +
                     ". Then repeat the command");
@@ -163,28 +180,21 @@ Exit wait_for_contact(AdminClient& client, const ClusterView& view, const Server
 
 /// Adds `server`, gives a member its new address or a vote, or replaces the member whose data is
 /// lost. Tries again if the configuration has changed meanwhile: a server that waits to be
-/// added also asks for it by itself. A server that `is_waiting` runs no Raft until it is listed. It
-/// becomes a nonvoter first: the leader would take it for stopped, and give it the vote at once.
+/// added also asks for it by itself. With `vote_waits` it is a nonvoter until wait_for_contact.
 Exit add_server(const ClusterOptions& options, AdminClient& client, const Server& server,
-                bool is_waiting) {
-  bool vote_waits = is_waiting && server.suffrage == Suffrage::voter;
+                bool vote_waits) {
   bool has_waited = false;  // as a nonvoter that catches up
   for (int attempt = 0;; ++attempt) {
     const auto view = look_at_cluster(client);
     if (!view) return report(view.error());
-    const auto member = std::ranges::find(view->members, server.id,
-                                          [](const MemberView& at) { return at.server.id; });
-    if (member != view->members.end() && member->server == server && !view->is_changing) {
+    const MemberView* const member = view->member(server.id);
+    if (member != nullptr && member->server == server && !view->is_changing) {
       return print_done_before(options, *view, "added", server);
     }
-    if (has_waited && member == view->members.end()) {
-      return report(Exit::failed, server.id.value + " was removed before it had caught up",
-                    "to add it all the same, repeat the command");
-    }
-    if (member != view->members.end() && std::exchange(vote_waits, false) &&
+    if (has_waited && member == nullptr) return report_early_removal(server.id);
+    if (member != nullptr && std::exchange(vote_waits, false) &&
         member->server.address == server.address) {
-      if (const Exit heard = wait_for_contact(client, *view, server); heard != Exit::ok)
-        return heard;
+      if (const Exit heard = wait_for_contact(client, server); heard != Exit::ok) return heard;
     }
     Server listed = server;
     if (vote_waits) listed.suffrage = Suffrage::nonvoter;
@@ -213,10 +223,11 @@ Exit add_member_at(const ClusterOptions& options, const std::string& address, bo
     const auto asked = client.status_at({address});
     if (!asked) return report(asked.error());
     if (are_different(view.cluster, asked->raft.cluster)) {
-      return report(Exit::refused,
-                    asked->id.value + " belongs to another cluster, or was left out of a recovery",
-                    "stop it and move its data directory aside, which may have writes of its own. "
-                    "Then start it with the members of this cluster in --cluster");
+      return report(
+          Exit::refused, asked->id.value + " belongs to another cluster than the endpoint",
+          "one of the two may have founded its own cluster, or missed a recovery. Compare "
+          "with: proa status --endpoint " +
+              address + ". A server joins only with an empty data directory");
     }
     const auto member = view.find(asked->id.value);
     const bool is_voter = member && member->suffrage == Suffrage::voter;
@@ -227,12 +238,12 @@ Exit add_member_at(const ClusterOptions& options, const std::string& address, bo
     // A nonvoter at its listed address gets a vote: a new server is a nonvoter at first.
     const bool is_moved_nonvoter =
         member && member->suffrage == Suffrage::nonvoter && member->address.value != address;
-    return add_server(
-        options, client,
-        {.suffrage = nonvoter || is_moved_nonvoter ? Suffrage::nonvoter : Suffrage::voter,
-         .id = asked->id,
-         .address = {address}},
-        /*is_waiting=*/asked->raft.latest_configuration.configuration.empty());
+    const bool votes = !nonvoter && !is_moved_nonvoter;
+    return add_server(options, client,
+                      {.suffrage = votes ? Suffrage::voter : Suffrage::nonvoter,
+                       .id = asked->id,
+                       .address = {address}},
+                      /*vote_waits=*/votes && is_waiting(*asked));
   });
 }
 
@@ -257,6 +268,11 @@ Exit promote_member(const ClusterOptions& options, const std::string& name) {
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     auto server = view.find(name);
     if (!server) return report_not_found(server.error());
+    const MemberView& member = *view.member(server->id);
+    if (server->suffrage != Suffrage::voter && member.has_own_data() &&
+        is_waiting(*member.status)) {
+      if (const Exit heard = wait_for_contact(client, *server); heard != Exit::ok) return heard;
+    }
     server->suffrage = Suffrage::voter;
     const auto answer =
         client.call_leader(CallKind::add, body_of(view.configuration_index, *server));

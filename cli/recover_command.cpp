@@ -98,6 +98,9 @@ Exit refuse_unless_stopped(const std::vector<Server>& servers, const Configurati
     const auto& status = statuses[which];
     if (status && (status->id == servers[which].id || lists_one_of(*status, old)))
       running.push_back({.id = status->id});
+    else if (status && !status->raft.latest_configuration.configuration.empty())
+      warn(status->id.value + " runs at the address of " + servers[which].id.value +
+           ". If it is a later member of the same cluster, do not use this recovery");
     if (status || status.error().code == Errc::protocol_error) continue;
     const std::string& address = addresses[which].value;
     if (!listens[which]) unreached.push_back({servers[which].id.value, reason_of(status.error())});

@@ -42,25 +42,50 @@ class Replacement(membership_test.MembershipTest):
         cluster.running["n2"].signal(signal.SIGSTOP)
         self.assertEqual(self.until_answered(cluster.client("n1"), "SET", "k", "w"), "OK")
 
-    def test_gets_no_vote_while_it_does_not_start(self) -> None:
+    def with_n3_that_does_not_start(self) -> Cluster:
         cluster = self.with_a_key()
         wipe(cluster, "n3")
         members = cluster.members
         cluster.members = [members[0]._replace(peers=free_ports(1)[0]), members[2]]
         cluster.start("n3").wait_line("waiting for")  # its list leads to no member
         cluster.members = members
-        old = self.id_of(cluster, "n3")
+        self.change(cluster, "remove", self.id_of(cluster, "n3"))
+        return cluster
+
+    def wait_until_listed(self, cluster: Cluster) -> None:
+        deadline = time.monotonic() + WAIT
+        while "n3" not in self.members(cluster):
+            self.assertLess(time.monotonic(), deadline)
+
+    def test_gets_no_vote_while_it_does_not_start(self) -> None:
+        cluster = self.with_n3_that_does_not_start()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             added = pool.submit(self.change, cluster, "add", address(cluster, "n3"))
-            deadline = time.monotonic() + WAIT
-            while (shown := cluster.run("member", "list").stdout).count("n3#") == shown.count(old):
-                self.assertLess(time.monotonic(), deadline)
+            self.wait_until_listed(cluster)
             self.assertEqual(self.members(cluster)["n3"][0], "Nonvoter")
             self.assertFalse(added.done())
             cluster.kill("n3")
             cluster.start("n3")
         added.result()
         self.assertEqual(self.members(cluster)["n3"][0], "Voter")
+
+    def test_stays_out_if_it_is_removed_while_it_waits(self) -> None:
+        cluster = self.with_n3_that_does_not_start()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            added = pool.submit(cluster.change, "member", "add", address(cluster, "n3"))
+            self.wait_until_listed(cluster)
+            self.change(cluster, "remove", self.id_of(cluster, "n3"))
+        self.assertIn("was removed before it had caught up", added.result().stderr)
+        self.assertEqual(sorted(self.members(cluster)), ["n1", "n2"])
+
+    def test_is_promoted_only_when_it_has_the_log(self) -> None:
+        cluster = self.with_a_key()
+        wipe(cluster, "n3")
+        cluster.start("n3").wait_line("waiting for the cluster to add")
+        self.change(cluster, "add", address(cluster, "n3"), "--nonvoter")
+        self.change(cluster, "promote", "n3")
+        cluster.running["n2"].signal(signal.SIGSTOP)
+        self.assertEqual(self.until_answered(cluster.client("n1"), "SET", "k", "w"), "OK")
 
     def test_keeps_a_former_member_from_a_recovery(self) -> None:
         cluster = self.with_a_key(size=2)
@@ -104,6 +129,9 @@ class OtherData(membership_test.MembershipTest):
         self.assertEqual(refused.returncode, REFUSED, refused.stdout)
         self.assertIn("belongs to another cluster", refused.stderr)
         self.assertEqual(self.id_of(cluster, "n3"), before)
+        cluster.kill("n1")
+        cluster.kill("n2")
+        self.assertIn(f"runs at the address of {before}", recover(cluster, "n1").stderr)
 
     def test_a_member_that_was_recovered_alone_does_not_speak_for_the_others(self) -> None:
         cluster = self.with_a_key()

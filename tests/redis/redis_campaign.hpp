@@ -36,7 +36,7 @@ struct CampaignTally {
   std::uint64_t stuck = 0;  ///< seeds whose cluster takes no restore at the end
   std::uint64_t stops = 0;  ///< orderly ones that came to their end
   std::uint64_t stops_by_errors = 0;
-  std::uint64_t not_taken = 0;  ///< writes whose connection a stop closed without a reply
+  std::uint64_t not_taken = 0;  ///< requests whose connection a stop closed without a reply
 
   void add(const CampaignTally& other);
 };

@@ -23,7 +23,7 @@ class ResponseSender : public std::enable_shared_from_this<ResponseSender> {
   using Connection = std::weak_ptr<UnsentAnswers>;
   static constexpr std::size_t kBytesPerTurn = std::size_t{8} << 20;
 
-  /// Once `node` has ended, the calls that still wait fail and the codec is not used for them.
+  /// Once `node` has ended, a call that still waits fails when it is its turn, without the codec.
   ResponseSender(std::weak_ptr<Runtime> runtime, std::shared_ptr<ResponseCodec> codec,
                  std::weak_ptr<const void> node)
       : runtime_(std::move(runtime)), codec_(std::move(codec)), node_(std::move(node)) {}
