@@ -134,7 +134,7 @@ void Consensus::report_committed_conflict(Term leader_term, const Sender& leader
              to_string(index) + ", but this server's log is committed up to " +
              to_string(commit_index_) +
              "; the request is refused. A server of this cluster lost its disk or started from an "
-             "old copy of it");
+             "old copy of it, or a restore was interrupted");
 }
 
 void Consensus::truncate_from(LogIndex index) {

@@ -110,6 +110,7 @@ void Publisher::on_turn_end() {
     publish(RoleChanged{.role = now.role, .term = now.term});
   }
   if (is_new_term || before.leader != now.leader) {
+    if (now.leader) last_election_ = {};
     publish(LeaderChanged{.leader = now.leader, .term = now.term});
   }
   if (before.configuration != now.latest_configuration) {
@@ -140,8 +141,17 @@ void Publisher::set_leader_published(const ServerId& leader, const std::string& 
   });
 }
 
+/// A server without a majority, or with other data than its leader, may stay so for days.
+void Publisher::log_unless_repeated(LogLevel level, const std::string& text, LastLine& last) const {
+  constexpr Duration kRepeatEvery = std::chrono::minutes{1};
+  const Instant now = runtime_->now();
+  if (text == last.text && now < last.at + kRepeatEvery) return;
+  last = {.text = text, .at = now};
+  log(level, text);
+}
+
 void Publisher::on_incident(const core::Incident& incident) {
-  log(LogLevel::warn, incident.detail);
+  log_unless_repeated(LogLevel::warn, incident.detail, last_incident_);
   if (incident.kind == core::Incident::Kind::stalled) return;  // RoleChanged follows
   if (incident.kind == core::Incident::Kind::peer_lost_log) {
     return publish(PeerLostLog{.peer = incident.peer, .detail = incident.detail});
@@ -151,8 +161,10 @@ void Publisher::on_incident(const core::Incident& incident) {
 
 void Publisher::on_event(const ProtocolEvent& event) {
   if (const auto* started = std::get_if<ElectionStarted>(&event)) {
-    log(LogLevel::info, "begins an election for term " + to_string(started->term) + ": " +
-                            to_string(started->cause));
+    log_unless_repeated(LogLevel::info,
+                        "begins an election for term " + to_string(started->term) + ": " +
+                            to_string(started->cause),
+                        last_election_);
   } else if (const auto* ended = std::get_if<SteppedDown>(&event)) {
     log(LogLevel::info,
         "no longer leads term " + to_string(ended->term) + ": " + to_string(ended->cause));

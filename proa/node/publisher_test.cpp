@@ -9,6 +9,12 @@
 namespace proa {
 namespace {
 
+struct CountedLines final : Logger {
+  bool enabled(LogLevel) const override { return true; }
+  void log(LogLevel, std::string_view) override { ++count; }
+  int count = 0;
+};
+
 struct Publishing : ::testing::Test {
   ~Publishing() override { runtime->kill(); }
   void follow(const char* leader, Term term) {
@@ -22,9 +28,29 @@ struct Publishing : ::testing::Test {
   testing::Scheduler scheduler{1};
   std::shared_ptr<testing::SimRuntime> runtime =
       std::make_shared<testing::SimRuntime>(scheduler, testing::SimRuntimeOptions{}, 1);
-  std::shared_ptr<Publisher> publisher =
-      std::make_shared<Publisher>(runtime, std::make_shared<NullLogger>());
+  std::shared_ptr<CountedLines> lines = std::make_shared<CountedLines>();
+  std::shared_ptr<Publisher> publisher = std::make_shared<Publisher>(runtime, lines);
 };
+
+TEST_F(Publishing, LogsTheSameElectionOrIncidentOnceAMinute) {
+  int events = 0;
+  const Subscription subscription = publisher->observe_all([&](const AnyEvent&) { ++events; });
+  for (int second = 0; second < 90; ++second) {
+    scheduler.after(std::chrono::seconds{second}, 0, [this] {
+      publisher->on_event(ElectionStarted{.term = {2}});
+      publisher->on_incident({.detail = "the same"});
+    });
+  }
+  while (scheduler.run_next()) {
+  }
+  EXPECT_EQ(lines->count, 4);
+  EXPECT_GE(events, 180);
+  publisher->on_event(ElectionStarted{.term = {3}});
+  EXPECT_EQ(lines->count, 5);
+  follow("a", {2});
+  publisher->on_event(ElectionStarted{.term = {3}});
+  EXPECT_EQ(lines->count, 6) << "it had a leader meanwhile";
+}
 
 TEST_F(Publishing, SkipsAnObserverWhoseSubscriptionAnEarlierOneHasEnded) {
   int calls = 0;

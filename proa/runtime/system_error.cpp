@@ -12,7 +12,7 @@ std::string system_reason(int error_number) {
 std::string_view file_hint(int error_number) {
   switch (error_number) {
     case ENOSPC:
-      return "; the file system is full: free space there, then start the server again";
+      return "; the file system is full: free space there";
     case EDQUOT:
       return "; the quota of this user is used up: raise it or free space";
     case EACCES:

@@ -84,7 +84,7 @@ void SplitStreams::Inner::await_first_byte(std::uint64_t number) {
 void SplitStreams::Inner::on_readable(std::uint64_t number) {
   std::array<std::byte, 1> first{};
   const auto read = undecided.at(number).stream->read_some(first);
-  if (!read) return drop(number, read.error().detail);
+  if (!read) return drop(number, read.error().detail, LogLevel::debug);  // as by a health check
   if (*read == 0) return await_first_byte(number);
   const Side side = first[0] == kCallFirstByte ? calls_side : raft_side;
   if (!listeners[side] && side == raft_side) {

@@ -55,12 +55,17 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
     std::optional<Server> leader = {};
     ConfigurationAt configuration = {};
   };
+  struct LastLine {
+    std::string text = {};
+    Instant at = {};
+  };
   std::uint64_t add(const Observer& observer);
   void introduce(std::uint64_t number, const Observer& observer);
   void publish(const AnyEvent& event);
   void tell(std::uint64_t number, const AnyEvent& event);
   void end_with(Result<Error> why);
   void log(LogLevel level, const std::string& text) const;
+  void log_unless_repeated(LogLevel level, const std::string& text, LastLine& last) const;
 
   std::shared_ptr<Runtime> runtime_;
   std::shared_ptr<Logger> logger_;
@@ -68,6 +73,8 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
   Guarded<Observers> observers_;
   Guarded<End> end_;
   Known known_ = {};
+  LastLine last_election_ = {};
+  LastLine last_incident_ = {};
   bool has_news_ = false;                ///< the status may differ from `known_`
   Instant work_due_ = Instant::never();  ///< the next report; never: there is no work
   std::uint64_t work_reports_ = 0;
