@@ -60,6 +60,7 @@ void mark_diverged(ClusterView& view, AdminClient& client) {
   if (!later || later->raft.role != Role::leader || later->raft.term != view.term) return;
   for (MemberView& member : view.members)
     member.has_diverged = member.has_diverged || diverges(later->raft, member);
+  view.commit_index = later->raft.commit_index;
 }
 
 }  // namespace
@@ -95,12 +96,6 @@ Result<Server> ClusterView::find(std::string_view name) const {
                                 ? " is not a member of the cluster; see the members: "
                                 : " is the name of several members; give the whole id, see: ";
   return refused(Errc::invalid_config, "'" + std::string{name} + "'" + which + "proa member list");
-}
-
-bool diverges_from(const Status& leader, const Status& member) {
-  if (member.commit_index != leader.last_log.index)
-    return leader.last_log.index < member.commit_index;
-  return member.last_log.term < leader.last_log.term;
 }
 
 bool keeps_up_with(const Status& leader, const Status& member) {

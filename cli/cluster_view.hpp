@@ -6,8 +6,11 @@
 #include <vector>
 
 #include "cli/admin_client.hpp"
+#include "server/admin/divergence.hpp"
 
 namespace proa::cli {
+
+using server::diverges_from;
 
 /// A member of the cluster and its status.
 struct MemberView {
@@ -19,6 +22,7 @@ struct MemberView {
 
   bool has_own_data() const { return status && status->id == server.id && !has_diverged; }
   bool is_full() const { return status && status->waits_for == server::kDiskSpace; }
+  bool is_lost() const { return status && status->waits_for == server::kDataDirectory; }
   /// Whether this member answers, with its own data, runs Raft and keeps up.
   bool takes_part() const {
     return has_own_data() && status->raft.role != Role::shutdown &&
@@ -34,7 +38,7 @@ struct ClusterView {
   bool is_changing = false;           ///< a leader has not yet committed this configuration
   Term term = {};                     ///< see term_of_cluster
   std::optional<Server> leader = {};  ///< the member that is the leader in that term
-  LogIndex commit_index = {};         ///< the highest of all members
+  LogIndex commit_index = {};         ///< the highest of all members that have not diverged
   std::string waits_for = {};         ///< not empty: the cluster is not bootstrapped yet
 
   std::size_t voters() const;
@@ -46,10 +50,6 @@ struct ClusterView {
   /// not_leader, the members are not known.
   Result<Server> find(std::string_view name) const;
 };
-
-/// The member has committed entries that the leader does not have. An interrupted restore or a
-/// recovery from unequal logs leaves such a member. `leader` must be the later status.
-bool diverges_from(const Status& leader, const Status& member);
 
 /// The term of a leader if a majority of its voters is in it, or else the highest. A member that is
 /// cut off can have a later term than a leader that works.

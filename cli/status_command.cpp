@@ -20,7 +20,8 @@ std::string_view verdict(const ClusterView& view) {
   if (!view.has_quorum()) return "NO QUORUM";
   if (!view.leader) return "NO LEADER";
   const bool all = std::ranges::all_of(view.members, &MemberView::takes_part) &&
-                   std::ranges::none_of(view.members, &MemberView::is_full);
+                   std::ranges::none_of(view.members, &MemberView::is_full) &&
+                   std::ranges::none_of(view.members, &MemberView::is_lost);
   return all ? "HEALTHY" : "DEGRADED";
 }
 
@@ -49,6 +50,7 @@ std::string state_of(const MemberView& member) {
   if (member.has_diverged) return "diverged";
   if (member.is_behind) return "behind";
   if (member.status->id != member.server.id) return "replaced";
+  if (member.is_lost()) return "lost";
   return member.is_full() ? "full" : "healthy";
 }
 

@@ -57,9 +57,23 @@ groups:
           summary: "The disk of {{ $labels.instance }} is full"
           description: A leader refuses all writes, and a follower stops soon. Free 128 MiB, or transfer the leadership.
 
+      - alert: ProaSnapshotsFail
+        expr: increase(proa_snapshot_failures_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot store its snapshots"
+          description: Its log grows until the disk is full, and then keys cannot be deleted. Its messages name the cause.
+
+      - alert: ProaDataLost
+        expr: proa_data_lost == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The data directory of {{ $labels.instance }} is deleted, moved or replaced"
+          description: The server stops when it needs another file. Take a backup now, then replace it.
+
       # Prometheus scrapes the servers at different moments, so the commit index must be the older value.
       - alert: ProaServerLags
-        expr: max by (job) (proa_commit_index offset 1m) - on (job) group_right () proa_applied_index > 100000
+        expr: max by (job) (proa_commit_index offset 1m and proa_leads offset 1m == 1) - on (job) group_right () proa_applied_index > 100000
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -67,12 +81,20 @@ groups:
           description: It does not catch up. Check its disk, its load and its connection to the leader.
 
       - alert: ProaServerStuck
-        expr: max by (job) (proa_commit_index) - on (job) group_right () proa_applied_index > 0 and changes(proa_applied_index[2m]) == 0
+        expr: max by (job) (proa_commit_index and proa_leads == 1) - on (job) group_right () proa_applied_index > 0 and changes(proa_applied_index[2m]) == 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} applies nothing"
           description: Its disk or its state machine may hang. Do not stop another server.
+
+      - alert: ProaServerDiverged
+        expr: proa_commit_index offset 1m - on (job) group_left () max by (job) (proa_last_index and proa_leads == 1) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has committed entries that the leader lacks"
+          description: A restore was interrupted, or a recovery had unequal logs. Repeat the restore, or replace this server.
 
       - alert: ProaNothingCommitted
         expr: proa_last_index - proa_commit_index > 0 and proa_leads == 1 and proa_commit_index == proa_commit_index offset 1m

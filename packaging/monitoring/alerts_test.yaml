@@ -47,6 +47,7 @@ tests:
   - name: A server that does not catch up
     interval: 15s
     input_series:
+      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1x40}
       - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 500000x40}
       - {series: 'proa_applied_index{job="proa", instance="n1"}', values: 500000x40}
       - {series: 'proa_applied_index{job="proa", instance="n2"}', values: 300000x40}
@@ -92,6 +93,7 @@ tests:
       - {series: 'proa_last_index{job="proa", instance="n1"}', values: 1000016+2000000x10}
       - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 1000000+2000000x10}
       - {series: 'proa_applied_index{job="proa", instance="n2"}', values: 0+2000000x10}
+      - {series: 'proa_commit_index{job="proa", instance="n3"}', values: 2000000+2000000x10}  # after n1
     promql_expr_test:
       - expr: max_over_time(ALERTS{alertstate="firing"}[8m])
         eval_time: 8m
@@ -106,6 +108,36 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 2m
         exp_samples: [{labels: '{alertname="ProaDiskFull"}', value: 1}]
+
+  - name: Snapshots fail on one server, and another has lost its directory
+    interval: 15s
+    input_series:
+      - {series: 'proa_snapshot_failures_total{job="proa", instance="n1"}', values: 0x4 1x60}
+      - {series: 'proa_snapshot_failures_total{job="proa", instance="n2"}', values: 0x65}
+      - {series: 'proa_data_lost{job="proa", instance="n1"}', values: 0x65}
+      - {series: 'proa_data_lost{job="proa", instance="n2"}', values: 0x4 1x10 0x50}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="ProaSnapshotsFail", instance="n1"}', value: 1}
+          - {labels: '{alertname="ProaDataLost", instance="n2"}', value: 1}
+      - {expr: ALERTS, eval_time: 15m, exp_samples: []}
+
+  - name: Only the server of an interrupted restore is named
+    interval: 15s
+    input_series:
+      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1x40}
+      - {series: 'proa_last_index{job="proa", instance="n1"}', values: 24x40}
+      - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 24x40}
+      - {series: 'proa_applied_index{job="proa", instance="n1"}', values: 24x40}
+      - {series: 'proa_leads{job="proa", instance="n3"}', values: 0x40}
+      - {series: 'proa_commit_index{job="proa", instance="n3"}', values: 500000x40}
+      - {series: 'proa_applied_index{job="proa", instance="n3"}', values: 500000x40}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="ProaServerDiverged", instance="n3"}', value: 1}]
 
   - name: One write after a long pause is no fault
     interval: 15s

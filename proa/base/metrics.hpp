@@ -135,6 +135,8 @@ inline constexpr MetricInfo kLogFull{"proa.log.full", gauge,
                                      "1: the disk is so full that a leader refuses commands"};
 inline constexpr MetricInfo kSnapshotBytes{"proa.snapshot.bytes", gauge,
                                            "Size of the state in the newest snapshot"};
+inline constexpr MetricInfo kSnapshotFailures{"proa.snapshot.failures_total", counter,
+                                              "Own snapshots that could not be stored"};
 inline constexpr MetricInfo kLeads{"proa.leads", gauge, "1: this server is the leader"};
 inline constexpr MetricInfo kKnowsLeader{"proa.knows_leader", gauge,
                                          "1: this server knows who leads"};
@@ -194,6 +196,7 @@ inline constexpr std::array kMetrics{
     metric::kLogBytes,
     metric::kLogFull,
     metric::kSnapshotBytes,
+    metric::kSnapshotFailures,
     metric::kLeads,
     metric::kKnowsLeader,
     metric::kTerm,

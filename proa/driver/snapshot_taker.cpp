@@ -83,6 +83,7 @@ SnapshotTaker::SnapshotTaker(SnapshotTakerParts parts, Surroundings around,
       }) {}
 
 void SnapshotTaker::start() {
+  parts_.metrics->increment(metric::kSnapshotFailures, 0);
   arm();
   compact_if_full();
 }
@@ -275,6 +276,7 @@ void SnapshotTaker::finish(Result<SnapshotMeta> result) {
   busy_ = false;
   if (!result) {
     log(*parts_.logger, LogLevel::warn, "no snapshot was taken: " + to_string(result.error()));
+    if (result.error().code != Errc::busy) parts_.metrics->increment(metric::kSnapshotFailures, 1);
     retry_at_ = parts_.runtime->now() + std::min(kRetryPause, config_.snapshot_interval);
   }
   complete(std::exchange(served_, {}), std::move(result));

@@ -32,6 +32,7 @@ ServerStatus status_of(const ServerInfo& info, const Status& raft, Instant now) 
                       .client_address = info.client_address,
                       .raft = raft};
   if (info.logs != nullptr && info.logs->is_full()) status.waits_for = kDiskSpace;
+  if (info.is_data_lost && info.is_data_lost()) status.waits_for = kDataDirectory;
   if (raft.last_contact) {
     const Duration age = now - *raft.last_contact;
     status.contact_milliseconds =

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -16,6 +17,7 @@ struct ServerInfo {
   std::string cluster = {};                   ///< the list it was started with
   std::string client_address = {};            ///< where Redis clients connect
   std::shared_ptr<const LogStore> logs = {};  ///< may be absent
+  std::function<bool()> is_data_lost = {};    ///< on the loop; may be absent
 };
 
 /// Answers the calls of server/admin/call_kinds.hpp for a running node. `raft` must outlive

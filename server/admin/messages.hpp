@@ -35,6 +35,8 @@ Result<Membership> decode_membership(ByteView bytes);
 /// A running server waits for this while LogStore::is_full. Commands of other versions compare the
 /// text, so it must not change.
 constexpr std::string_view kDiskSpace = "space on its disk";
+/// The same while its data directory is deleted, moved or replaced.
+constexpr std::string_view kDataDirectory = "its data directory";
 
 /// What `proa status` shows of one server.
 struct ServerStatus {
@@ -42,7 +44,8 @@ struct ServerStatus {
   ServerId id = {};
   std::string version = {};
   Phase phase = Phase::bootstrapping;
-  /// Of bootstrapping: ClusterBootstrap::waits_for. Of running: kDiskSpace or empty.
+  /// Of bootstrapping: ClusterBootstrap::waits_for. Of running: kDataDirectory, kDiskSpace or
+  /// empty.
   std::string waits_for = {};
   std::string client_address = {};  ///< where Redis clients connect
   Status raft = {};                 ///< of running; `last_contact` is not sent

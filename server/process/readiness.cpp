@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "server/admin/divergence.hpp"
 #include "server/admin/messages.hpp"
 
 namespace proa::server {
@@ -61,7 +62,8 @@ void Readiness::check_commit(const Status& status, Done done) {
   if (status.role == Role::leader) return wait_applied(status.commit_index, std::move(done));
   calls_->call(
       status.leader->address, {.kind = CallKind::status, .limit = kLimit},
-      [weak = weak_from_this(), done = std::move(done)](Result<SharedBytes> answer) mutable {
+      [weak = weak_from_this(), status,
+       done = std::move(done)](Result<SharedBytes> answer) mutable {
         const auto self = weak.lock();
         if (self == nullptr) return;
         Result<ServerStatus> leader =
@@ -69,6 +71,8 @@ void Readiness::check_commit(const Status& status, Done done) {
         if (leader && leader->raft.role != Role::leader) {
           return done(missing("leader known", "the last known leader does not lead any more"));
         }
+        if (leader && diverges_from(leader->raft, status))
+          return done(missing("caught up", "this server has other data than the leader"));
         if (leader) return self->wait_applied(leader->raft.commit_index, std::move(done));
         done(missing("caught up",
                      "the leader does not say what is committed: " + leader.error().detail));

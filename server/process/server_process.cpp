@@ -180,7 +180,8 @@ ServerInfo ServerProcess::info() const {
           .version = kVersion,
           .cluster = to_string(settings_.cluster),
           .client_address = client_port_->local_address().value,
-          .logs = data_->storage().logs};
+          .logs = data_->storage().logs,
+          .is_data_lost = [this] { return was_data_lost_; }};
 }
 
 /// Errors: invalid_config, for settings out of their bounds.
@@ -292,6 +293,7 @@ void ServerProcess::follow_data() {
                      " was deleted, moved or replaced, so the next start would lack acknowledged "
                      "writes; take a backup now, then replace this server");
   }
+  if (http_ != nullptr) http_->metrics()->set_gauge("proa.data_lost", is_lost ? 1 : 0, {});
   const ReloadableConfig before = raft_->reloadable_config();
   ReloadableConfig config = before;
   const kv::Store::AppliedCounts applied =
