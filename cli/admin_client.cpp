@@ -261,6 +261,14 @@ Result<Server> AdminClient::wait_for_leader() {
                  "status");
 }
 
+Result<Server> AdminClient::reach_leader() {
+  for (const Instant until = now() + kLeaderLimit;; wait(kLeaderPause)) {
+    PROA_TRY(Server leader, wait_for_leader());
+    const auto status = status_in(call(leader.address, server::CallKind::status, {}, kStatusLimit));
+    if ((status && status->raft.role == Role::leader) || until <= now()) return leader;
+  }
+}
+
 Result<SharedBytes> AdminClient::call_leader(server::CallKind kind, const SharedBytes& body) {
   const Instant until = runtime_->now() + kChangeLimit;
   while (true) {

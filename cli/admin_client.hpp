@@ -48,6 +48,8 @@ class AdminClient {
 
   /// Returns as soon as a server knows the leader. Errors: not_leader, there was none for 10 s.
   Result<Server> wait_for_leader();
+  /// The same, but waits up to 10 s for another leader if the known one does not answer as leader.
+  Result<Server> reach_leader();
   void wait(Duration time);
   Instant now() const { return runtime_->now(); }
   Result<SharedBytes> call(const ServerAddress& to, server::CallKind kind, const SharedBytes& body,

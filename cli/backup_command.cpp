@@ -83,7 +83,7 @@ Result<SharedBytes> wait_for_snapshot(AdminClient& client, const Server& at, Cal
 
 Result<BackupMeta> back_up(AdminClient& client, const std::string& path, Duration timeout) {
   PROA_TRY(BackupWriter file, BackupWriter::create(path));  // before the leader ends another backup
-  PROA_TRY(const Server leader, client.wait_for_leader());
+  PROA_TRY(const Server leader, client.reach_leader());
   PROA_TRY(const SharedBytes begun,
            wait_for_snapshot(client, leader, CallKind::backup, {}, timeout));
   CallReader reader{begun};
@@ -121,7 +121,7 @@ struct LastPiece {
 
 /// Sends all pieces but the last one. This changes no data.
 Result<LastPiece> upload(AdminClient& client, BackupReader& file, CallKind kind) {
-  PROA_TRY(const Server leader, client.wait_for_leader());
+  PROA_TRY(const Server leader, client.reach_leader());
   const BackupMeta& meta = file.meta();
   const SharedBytes what =
       CallWriter{}.u64(meta.last.term.value).u64(meta.last.index.value).u64(meta.bytes).take();
@@ -209,7 +209,7 @@ Exit run_restore(const SnapshotOptions& flags, const std::string& path, bool yes
 Exit run_snapshot(const SnapshotOptions& flags, const std::string& name) {
   const ClusterOptions& options = *flags.cluster;
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
-    const auto chosen = name.empty() ? client.wait_for_leader() : view.find(name);
+    const auto chosen = name.empty() ? client.reach_leader() : view.find(name);
     if (!chosen && name.empty()) return report(chosen.error(), Exit::no_leader);
     if (!chosen) return report_not_found(chosen.error());
     const auto answer = wait_for_snapshot(client, *chosen, CallKind::snapshot, {}, flags.timeout);

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -89,6 +90,8 @@ Result<void> BackupWriter::open(const std::string& path) {
   if (::flock(number, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     return refused(Errc::busy, "another backup writes " + part + "; choose another name");
   PROA_TRY(check_is_free(path));  // another backup may just have renamed this file
+  if (struct stat facts = {}; ::fstat(number, &facts) == 0 && facts.st_nlink > 1)
+    return refused(Errc::invalid_config, part + " is a link to another file; remove it");
   if (::ftruncate(number, 0) != 0) return failed("empty", part);
   file_ = std::move(file);
   path_ = path;
@@ -131,6 +134,10 @@ Result<BackupReader> BackupReader::open(const std::string& path) {
   reader.path_ = path;
   reader.file_.reset(std::fopen(path.c_str(), "re"));
   if (reader.file_ == nullptr) return failed("open", path);
+  if (std::ftell(reader.file_.get()) < 0) {
+    return refused(Errc::invalid_config,
+                   path + " cannot be read twice, to check it first; save the backup in a file");
+  }
   PROA_TRY(reader.read_header());
   PROA_TRY(reader.check());
   return reader;

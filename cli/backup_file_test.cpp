@@ -49,8 +49,21 @@ TEST_F(BackupFile, IsNotWrittenThroughALinkOrAPipe) {
   EXPECT_FALSE(create());
   EXPECT_EQ(fs::file_size(directory / "other"), 1U);
   fs::remove(part);
+  fs::create_hard_link(directory / "other", part);
+  EXPECT_FALSE(create());
+  EXPECT_EQ(fs::file_size(directory / "other"), 1U);
+  fs::remove(part);
   ASSERT_EQ(::mkfifo(part.c_str(), 0600), 0);
   EXPECT_FALSE(create());
+}
+
+TEST_F(BackupFile, IsNotReadFromAPipe) {
+  ASSERT_EQ(::mkfifo(path.c_str(), 0600), 0);
+  std::fstream writer{path};  // also for reading, so that it does not wait
+  writer << "no backup" << std::endl;
+  const auto reader = BackupReader::open(path);
+  ASSERT_FALSE(reader);
+  EXPECT_TRUE(reader.error().detail.ends_with("save the backup in a file"));
 }
 
 }  // namespace

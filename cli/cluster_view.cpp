@@ -101,8 +101,9 @@ Result<Server> ClusterView::find(std::string_view name) const {
 bool keeps_up_with(const Status& leader, const Status& member) {
   if (!member.leader || member.term < leader.term) return false;
   // The leader of a later term may have replaced entries that were not committed.
-  const LogIndex needed = member.term == leader.term ? leader.last_log.index : leader.commit_index;
-  return needed <= member.durable_index;
+  if (leader.term < member.term) return leader.commit_index <= member.durable_index;
+  return leader.last_log.index <= member.durable_index &&
+         leader.last_log.term <= member.last_log.term;
 }
 
 void mark_behind(ClusterView& view, AdminClient& client) {

@@ -82,6 +82,9 @@ TEST(ClusterView, AMemberKeepsUpIfItFollowsALeaderAndHasStoredItsLog) {
   EXPECT_FALSE(keeps_up_with(leader, hung_disk));
   hung_disk.term = {4};
   EXPECT_TRUE(keeps_up_with(leader, hung_disk)) << "index 10 may have been removed";
+  Status other_entries = good;
+  other_entries.last_log.term = {2};
+  EXPECT_FALSE(keeps_up_with(leader, other_entries));
   Status cut_off = good;
   cut_off.leader.reset();
   EXPECT_FALSE(keeps_up_with(leader, cut_off));

@@ -9,6 +9,8 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr int kTransfersMax = 3;
+
 std::string name_of(const Server& server) { return std::string{server::name_of(server.id)}; }
 
 Exit print_leader(const ClusterOptions& options, const ClusterView& view) {
@@ -46,12 +48,24 @@ Exit transfer_leadership(const ClusterOptions& options, const std::string& name)
       id = to->id.value;
     }
     if (view.leader && view.leader->id.value == id) return print_leader(options, view);
-    const auto answer =
-        client.call_leader(server::CallKind::transfer, CallWriter{}.text(id).take());
-    if (!answer) return report_change(answer.error(), "see proa leader show");
-    // A transfer ends when the leader steps down, and some servers may still name it then.
-    const auto after = look_after_election(client);
-    return after ? print_leader(options, *after) : report(after.error());
+    for (int attempt = 1;; ++attempt) {
+      const auto answer =
+          client.call_leader(server::CallKind::transfer, CallWriter{}.text(id).take());
+      if (!answer) return report_change(answer.error(), "see proa leader show");
+      // A transfer ends when the leader steps down for any reason, and any voter may win then.
+      const auto after = look_after_election(client);
+      if (!after) return report(after.error());
+      if (!after->leader) return print_leader(options, *after);
+      const bool is_wanted =
+          id.empty() ? after->leader != view.leader : after->leader->id.value == id;
+      if (is_wanted) return print_leader(options, *after);
+      if (attempt == kTransfersMax) {
+        return report(
+            Exit::failed,
+            name_of(*after->leader) + " leads after " + std::to_string(attempt) + " transfers",
+            "see proa status, and whether another command moves the leadership");
+      }
+    }
   });
 }
 

@@ -72,8 +72,9 @@ groups:
           description: The server stops when it needs another file. Take a backup now, then replace it.
 
       # Prometheus scrapes the servers at different moments, so the commit index must be the older value.
+      # It is that of a recent leader: a server that has diverged may have a higher one.
       - alert: ProaServerLags
-        expr: max by (job) (proa_commit_index offset 1m and proa_leads offset 1m == 1) - on (job) group_right () proa_applied_index > 100000
+        expr: max by (job) (proa_commit_index offset 1m and max_over_time(proa_leads[2m] offset 1m) == 1) - on (job) group_right () proa_applied_index > 100000
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -81,7 +82,7 @@ groups:
           description: It does not catch up. Check its disk, its load and its connection to the leader.
 
       - alert: ProaServerStuck
-        expr: max by (job) (proa_commit_index and proa_leads == 1) - on (job) group_right () proa_applied_index > 0 and changes(proa_applied_index[2m]) == 0
+        expr: max by (job) (proa_commit_index and max_over_time(proa_leads[2m]) == 1) - on (job) group_right () proa_applied_index > 0 and changes(proa_applied_index[2m]) == 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -89,11 +90,11 @@ groups:
           description: Its disk or its state machine may hang. Do not stop another server.
 
       - alert: ProaServerDiverged
-        expr: proa_commit_index offset 1m - on (job) group_left () max by (job) (proa_last_index and proa_leads == 1) > 0
-        for: 1m
+        expr: (proa_last_index offset 1m and proa_knows_leader offset 1m == 1) - on (job) group_left () max by (job) (proa_last_index and proa_leads == 1) > 0
+        for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has committed entries that the leader lacks"
+          summary: "{{ $labels.instance }} keeps entries that the leader lacks"
           description: A restore was interrupted, or a recovery had unequal logs. Repeat the restore, or replace this server.
 
       - alert: ProaNothingCommitted

@@ -47,7 +47,7 @@ tests:
   - name: A server that does not catch up
     interval: 15s
     input_series:
-      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1x40}
+      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1x20 0 1x18}  # one scrape without a leader
       - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 500000x40}
       - {series: 'proa_applied_index{job="proa", instance="n1"}', values: 500000x40}
       - {series: 'proa_applied_index{job="proa", instance="n2"}', values: 300000x40}
@@ -93,7 +93,8 @@ tests:
       - {series: 'proa_last_index{job="proa", instance="n1"}', values: 1000016+2000000x10}
       - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 1000000+2000000x10}
       - {series: 'proa_applied_index{job="proa", instance="n2"}', values: 0+2000000x10}
-      - {series: 'proa_commit_index{job="proa", instance="n3"}', values: 2000000+2000000x10}  # after n1
+      - {series: 'proa_last_index{job="proa", instance="n3"}', values: 2000000+2000000x10}  # after n1
+      - {series: 'proa_knows_leader{job="proa", instance="n3"}', values: 1x10}
     promql_expr_test:
       - expr: max_over_time(ALERTS{alertstate="firing"}[8m])
         eval_time: 8m
@@ -132,6 +133,8 @@ tests:
       - {series: 'proa_commit_index{job="proa", instance="n1"}', values: 24x40}
       - {series: 'proa_applied_index{job="proa", instance="n1"}', values: 24x40}
       - {series: 'proa_leads{job="proa", instance="n3"}', values: 0x40}
+      - {series: 'proa_knows_leader{job="proa", instance="n3"}', values: 1x40}
+      - {series: 'proa_last_index{job="proa", instance="n3"}', values: 500000x40}
       - {series: 'proa_commit_index{job="proa", instance="n3"}', values: 500000x40}
       - {series: 'proa_applied_index{job="proa", instance="n3"}', values: 500000x40}
     promql_expr_test:

@@ -45,7 +45,7 @@ Result<void> Consensus::may_restore(const Leader& leader, const RestoreRequested
   if (may_change_configuration(leader)) return {};
   return refused(Errc::busy, "cannot restore a snapshot before the configuration of index " +
                                  to_string(configurations_.latest().index) +
-                                 " and an entry of this leader's term are committed. Try again. "
+                                 " and an entry of this leader's term are committed; try again. "
                                  "After two interrupted restores the leader might never commit: "
                                  "then recover the cluster from one server, and restore there");
 }

@@ -4,6 +4,7 @@
     commands_test.py PROGRAM [unittest arguments]
 """
 
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -315,6 +316,30 @@ class SilentEndpoint(CommandTest):
         self.assertEqual(demoted.returncode, OK, demoted.stderr)
         listed = json.loads(cluster.run("member", "list", "--json").stdout)
         self.assertEqual(listed["configuration_index"], json.loads(demoted.stdout)["index"])
+
+
+class LostLeader(CommandTest):
+    def test_a_backup_waits_for_the_next_one(self) -> None:
+        cluster = self.cluster()
+        cluster.start_all()
+        cluster.kill(cluster.wait_leader())
+        written = cluster.change("backup", str(self.directory / "backup"))
+        self.assertEqual(written.returncode, OK, written.stderr)
+
+    def test_a_transfer_fails_if_the_named_server_does_not_follow_it(self) -> None:
+        cluster = self.cluster()
+        cluster.flags = ["--heartbeat", "1s", "--election", "3s"]
+        cluster.start_all()
+        leader = cluster.wait_leader()
+        named, other = (name for name in cluster.running if name != leader)
+        cluster.kill(named)
+        self.assertEqual(cluster.client(leader)("SET", "k", "v"), "OK")  # the transfer waits for it
+        cluster.kill(other)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            moved = pool.submit(cluster.run, "leader", "transfer", named)
+            cluster.running[leader].wait_line("no longer leads")
+            cluster.start(other)
+        self.assertNotEqual(moved.result().returncode, OK, moved.result().stdout)
 
 
 class AddedNonvoter(CommandTest):
