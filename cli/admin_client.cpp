@@ -33,10 +33,6 @@ Result<server::ServerStatus> status_in(const Result<SharedBytes>& answer) {
   return server::decode_status(*answer);
 }
 
-bool has_members(const server::ServerStatus& status) {
-  return !status.raft.latest_configuration.configuration.empty();
-}
-
 Result<server::ServerStatus> unless_foreign(Result<server::ServerStatus> status,
                                             const std::optional<server::ServerStatus>& known) {
   if (!status || !known || !has_members(*status) || share_a_cluster(*known, *status)) return status;

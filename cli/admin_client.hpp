@@ -14,6 +14,11 @@
 
 namespace proa::cli {
 
+/// False while the server starts or waits to be added, and until a leader has reached it.
+inline bool has_members(const server::ServerStatus& status) {
+  return !status.raft.latest_configuration.configuration.empty();
+}
+
 /// Both identities are known, and differ.
 inline bool are_different(ClusterId a, ClusterId b) {
   return a != b && a != ClusterId{} && b != ClusterId{};
@@ -46,9 +51,8 @@ class AdminClient {
   /// Whether a connection to each address can be made within 2 s.
   std::vector<bool> accept_connections(const std::vector<ServerAddress>& addresses);
 
-  /// Returns as soon as a server knows the leader. Errors: not_leader, there was none for 10 s.
-  Result<Server> wait_for_leader();
-  /// The same, but waits up to 10 s for another leader if the known one does not answer as leader.
+  /// The leader that a server knows. Waits up to 10 s for another one if it does not answer as
+  /// leader. Errors: not_leader, there was none for 10 s.
   Result<Server> reach_leader();
   void wait(Duration time);
   Instant now() const { return runtime_->now(); }
@@ -59,7 +63,7 @@ class AdminClient {
   Result<SharedBytes> long_call(const ServerAddress& to, server::CallKind kind,
                                 const SharedBytes& body, Duration limit, Fn<void()> is_slow);
   /// Sends a call to the leader, again if the leadership changes within 30 s. Errors: those of
-  /// wait_for_leader and of the call.
+  /// reach_leader and of the call.
   Result<SharedBytes> call_leader(server::CallKind kind, const SharedBytes& body);
 
  private:
@@ -72,6 +76,7 @@ class AdminClient {
   void begin(const ServerAddress& to, server::CallKind kind, const SharedBytes& body,
              Duration limit, CallClient::Done done);
   void close(const ServerAddress& to);
+  Result<Server> wait_for_leader();  ///< returns as soon as a server knows one
 
   std::shared_ptr<AsioRuntime> runtime_;
   std::shared_ptr<StreamLayer> streams_;

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "server/admin/divergence.hpp"
 #include "server/admin/identity.hpp"
 
 namespace proa::cli {
@@ -46,14 +47,14 @@ std::vector<const server::ServerStatus*> ask_members(AdminClient& client,
 }
 
 const Status& status_of_leader(const ClusterView& view) {
-  return std::ranges::find(view.members, *view.leader, &MemberView::server)->status->raft;
+  return view.member(view.leader->id)->status->raft;
 }
 
 /// A member may have answered later than the leader, so the leader is asked again.
 void mark_diverged(ClusterView& view, AdminClient& client) {
   if (!view.leader) return;
   const auto diverges = [](const Status& leader, const MemberView& member) {
-    return member.takes_part() && diverges_from(leader, member.status->raft);
+    return member.takes_part() && server::diverges_from(leader, member.status->raft);
   };
   if (std::ranges::none_of(view.members, std::bind_front(diverges, status_of_leader(view)))) return;
   const auto later = client.status_at(view.leader->address);

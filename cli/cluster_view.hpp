@@ -6,18 +6,15 @@
 #include <vector>
 
 #include "cli/admin_client.hpp"
-#include "server/admin/divergence.hpp"
 
 namespace proa::cli {
-
-using server::diverges_from;
 
 /// A member of the cluster and its status.
 struct MemberView {
   Server server = {};
   std::optional<server::ServerStatus> status = {};
   std::string unreachable = {};  ///< why there is no status
-  bool has_diverged = false;     ///< see diverges_from; or it belongs to another cluster
+  bool has_diverged = false;     ///< server::diverges_from, or of another cluster
   bool is_behind = false;        ///< see mark_behind
 
   bool has_own_data() const { return status && status->id == server.id && !has_diverged; }
@@ -38,7 +35,7 @@ struct ClusterView {
   bool is_changing = false;           ///< a leader has not yet committed this configuration
   Term term = {};                     ///< see term_of_cluster
   std::optional<Server> leader = {};  ///< the member that is the leader in that term
-  LogIndex commit_index = {};         ///< the highest of all members that have not diverged
+  LogIndex commit_index = {};         ///< the highest; the leader's if a member has diverged
   std::string waits_for = {};         ///< not empty: the cluster is not bootstrapped yet
 
   std::size_t voters() const;

@@ -3,9 +3,12 @@
 #include <gtest/gtest.h>
 
 #include "cli/output.hpp"
+#include "server/admin/divergence.hpp"
 
 namespace proa::cli {
 namespace {
+
+using server::diverges_from;
 
 MemberView member(const std::string& id, const std::string& answers_as,
                   Suffrage suffrage = Suffrage::voter) {

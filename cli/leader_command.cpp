@@ -18,9 +18,7 @@ Exit print_leader(const ClusterOptions& options, const ClusterView& view) {
     return report(Exit::no_leader, "the cluster has no leader in term " + to_string(view.term),
                   "see which servers are unreachable: proa status");
   }
-  const auto leads = std::ranges::find_if(
-      view.members, [&](const MemberView& member) { return member.server == *view.leader; });
-  const std::string& clients = leads->status->client_address;
+  const std::string& clients = view.member(view.leader->id)->status->client_address;
   if (options.json) {
     line(json::serialize(json::object{{"name", name_of(*view.leader)},
                                       {"id", view.leader->id.value},

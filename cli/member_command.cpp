@@ -140,11 +140,6 @@ const Server* earlier_at(const ClusterView& view, const Server& added) {
   return found == view.members.end() ? nullptr : &found->server;
 }
 
-/// The server answers, but no leader has reached it. It may not run Raft yet.
-bool is_waiting(const server::ServerStatus& status) {
-  return status.raft.latest_configuration.configuration.empty();
-}
-
 Exit report_early_removal(const ServerId& id) {
   return report(Exit::failed, id.value + " was removed before it had caught up",
                 "to add it all the same, repeat the command");
@@ -243,7 +238,7 @@ Exit add_member_at(const ClusterOptions& options, const std::string& address, bo
                       {.suffrage = votes ? Suffrage::voter : Suffrage::nonvoter,
                        .id = asked->id,
                        .address = {address}},
-                      /*vote_waits=*/votes && is_waiting(*asked));
+                      /*vote_waits=*/votes && !has_members(*asked));
   });
 }
 
@@ -270,7 +265,7 @@ Exit promote_member(const ClusterOptions& options, const std::string& name) {
     if (!server) return report_not_found(server.error());
     const MemberView& member = *view.member(server->id);
     if (server->suffrage != Suffrage::voter && member.has_own_data() &&
-        is_waiting(*member.status)) {
+        !has_members(*member.status)) {
       if (const Exit heard = wait_for_contact(client, *server); heard != Exit::ok) return heard;
     }
     server->suffrage = Suffrage::voter;

@@ -98,7 +98,7 @@ Exit refuse_unless_stopped(const std::vector<Server>& servers, const Configurati
     const auto& status = statuses[which];
     if (status && (status->id == servers[which].id || lists_one_of(*status, old)))
       running.push_back({.id = status->id});
-    else if (status && !status->raft.latest_configuration.configuration.empty())
+    else if (status && has_members(*status))
       warn(status->id.value + " runs at the address of " + servers[which].id.value +
            ". If it is a later member of the same cluster, do not use this recovery");
     if (status || status.error().code == Errc::protocol_error) continue;

@@ -68,7 +68,7 @@ class TableReader {
   std::size_t work_left_;
   SetEscapes escapes_;
   std::size_t found_bytes_ = 0;  ///< of keys
-  std::size_t found_bytes_max_ = kFoundKeyBytesMax;
+  std::size_t found_bytes_max_ = SIZE_MAX;
   bool needs_entry_ = false;
 };
 

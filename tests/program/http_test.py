@@ -4,31 +4,16 @@
     http_test.py PROGRAM [unittest arguments]
 """
 
-import http.client
-import json
 import pathlib
 import shutil
 import signal
 import socket
-import subprocess
 import sys
-import time
 import unittest
 
 import program_test
 from program_test import FAILED, USAGE, ProgramTest
-from servers import WAIT
-
-
-def ask(address, path, method="GET"):
-    host, port = address.rsplit(":", 1)
-    connection = http.client.HTTPConnection(host, int(port), timeout=WAIT)
-    try:
-        connection.request(method, path)
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    finally:
-        connection.close()
+from servers import ask
 
 
 def metrics_of(address):
@@ -126,39 +111,6 @@ class Http(HttpTest):
             if "[-] leader known: " in text:  # until then it uses its old connection
                 return
         self.fail(text)
-
-    def test_a_server_with_other_data_than_the_leader_is_not_ready(self):
-        cluster = self.cluster()
-        cluster.start_all()
-        program_test.FailingDisk.write_until_acknowledged(cluster.client("n1"), "k", "v")
-        for member in cluster.members:
-            program_test.FailingDisk.read_until_answered(cluster.client(member.name), "k")
-        cluster.close()
-        for member in cluster.members[:2]:
-            shutil.copytree(member.data, member.data.with_suffix(".short"))
-        cluster.start_all()
-        for _ in range(50):
-            program_test.FailingDisk.write_until_acknowledged(cluster.client("n3"), "k", "lost")
-        program_test.FailingDisk.read_until_answered(cluster.client("n3"), "k")
-        cluster.close()
-        peers = cluster.directory / "peers.json"
-        peers.write_text(json.dumps([{"id": member.name, "address": f"127.0.0.1:{member.peers}"}
-                                     for member in cluster.members]))
-        cluster.members[:2] = [member._replace(data=member.data.with_suffix(".short"))
-                               for member in cluster.members[:2]]
-        for member in cluster.members:
-            subprocess.run([cluster.program, "recover", member.data, "--yes", "--peers", peers],
-                           capture_output=True, timeout=WAIT, check=True)
-        for name in ("n1", "n2"):
-            cluster.start(name)
-        patient = ("--heartbeat", "1m", "--election", "1m")
-        address = cluster.start("n3", "--http", "127.0.0.1:0", *patient).wait_line("http  ").split()[-1]
-        deadline = time.monotonic() + WAIT
-        while "other data than the leader" not in (answer := ask(address, "/readyz"))[1]:
-            self.assertEqual(answer[0], 503)
-            self.assertLess(time.monotonic(), deadline)
-        shown = json.loads(cluster.change("status", "--json").stdout)
-        self.assertLess(shown["cluster"]["commit_index"], 50)
 
     def test_a_lost_data_directory_is_reported(self):
         cluster = self.cluster(size=1)

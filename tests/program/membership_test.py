@@ -19,7 +19,7 @@ import time
 import unittest
 from typing import Any
 
-from servers import WAIT, Client, Cluster, Process, RedisError, free_ports
+from servers import WAIT, Client, Cluster, Process, RedisError, ask, free_ports
 
 PROGRAM = ""
 OK, FAILED, USAGE = 0, 1, 2
@@ -269,7 +269,9 @@ class UnequalLogs(MembershipTest):
                            capture_output=True, timeout=WAIT, check=True)
         for name in ("n1", "n2"):
             cluster.start(name)
-        cluster.start("n3", "--heartbeat", "1m", "--election", "1m").wait_line("ready")
+        diverged = cluster.start("n3", "--heartbeat", "1m", "--election", "1m", "--http", "127.0.0.1:0")
+        http = diverged.wait_line("http  ").split()[-1]
+        diverged.wait_line("ready")
         deadline = time.monotonic() + WAIT
         while time.monotonic() < deadline:
             with self.assertRaises(RedisError) as refusal:
@@ -279,6 +281,10 @@ class UnequalLogs(MembershipTest):
         else:
             self.fail(refusal.exception)
         self.assertRegex(cluster.change("status").stdout, r"(?s)DEGRADED +2/3 voters.*n3 +follower +diverged")
+        self.assertLess(json.loads(cluster.change("status", "--json").stdout)["cluster"]["commit_index"], 50)
+        while "other data than the leader" not in (answer := ask(http, "/readyz"))[1]:
+            self.assertEqual(answer[0], 503)
+            self.assertLess(time.monotonic(), deadline)
         self.assertIn("n3 has other data", cluster.change("member", "remove", "n1").stderr)
         self.change(cluster, "remove", "n3")
 

@@ -6,6 +6,7 @@ WAIT seconds at most.
 
 from __future__ import annotations
 
+import http.client
 import json
 import os
 import pathlib
@@ -173,6 +174,18 @@ class Member(NamedTuple):
     clients: int
     peers: int
     data: pathlib.Path
+
+
+def ask(address: str, path: str, method: str = "GET") -> tuple[int, str]:
+    """The status and the body of an HTTP request."""
+    host, port = address.rsplit(":", 1)
+    connection = http.client.HTTPConnection(host, int(port), timeout=WAIT)
+    try:
+        connection.request(method, path)
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+    finally:
+        connection.close()
 
 
 class Cluster:
