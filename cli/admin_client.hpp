@@ -19,11 +19,6 @@ inline bool has_members(const server::ServerStatus& status) {
   return !status.raft.latest_configuration.configuration.empty();
 }
 
-/// Both identities are known, and differ.
-inline bool are_different(ClusterId a, ClusterId b) {
-  return a != b && a != ClusterId{} && b != ClusterId{};
-}
-
 /// Whether one lists the other, or both list the same server, and their identities do not differ.
 /// Another cluster's server may have the address of a member, and after a recovery also its id.
 bool share_a_cluster(const server::ServerStatus& a, const server::ServerStatus& b);

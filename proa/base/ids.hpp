@@ -65,6 +65,11 @@ struct ClusterId {
   friend auto operator<=>(const ClusterId&, const ClusterId&) = default;
 };
 
+/// Whether both identities are known, and differ.
+constexpr bool are_different(ClusterId a, ClusterId b) {
+  return a != b && a != ClusterId{} && b != ClusterId{};
+}
+
 /// Whether a server votes and counts towards a quorum. The numbers are those of hashicorp/raft's
 /// ServerSuffrage, on the wire and on disk. `staging` has no vote; it appears only in old data.
 enum class Suffrage : std::int64_t { voter = 0, nonvoter = 1, staging = 2 };

@@ -5,10 +5,6 @@
 namespace proa::driver {
 namespace {
 
-bool differ(const std::optional<ClusterId>& theirs, ClusterId ours) {
-  return ours != ClusterId{} && theirs.value_or(ClusterId{}) != ClusterId{} && *theirs != ours;
-}
-
 /// hashicorp/raft and earlier releases send no identity at all.
 bool lacks_cluster(const MessageHeader& header) { return header.cluster == ClusterId{}; }
 
@@ -42,11 +38,12 @@ const Sender& sender_of(const Request& request) { return std::visit(SenderOf{}, 
 
 Result<void> check_request(const MessageHeader& header, const Sender& from,
                            const Membership& receiver, const Configuration& members) {
-  if (differ(header.cluster, receiver.cluster)) {
+  const ClusterId theirs = header.cluster.value_or(ClusterId{});
+  if (are_different(theirs, receiver.cluster)) {
     return refused(Errc::protocol_error,
                    "this is " + receiver.server.value + " of cluster " +
                        to_string(receiver.cluster) + ", but " + text_of_sender(from) +
-                       " belongs to cluster " + to_string(*header.cluster) +
+                       " belongs to cluster " + to_string(theirs) +
                        "; its requests are refused. Correct the address in its configuration");
   }
   const bool is_named = receiver.cluster != ClusterId{};
@@ -65,13 +62,13 @@ Result<void> check_request(const MessageHeader& header, const Sender& from,
 }
 
 bool is_in_other_cluster(const MessageHeader& header, const Server& peer, ClusterId ours) {
-  return header.server == peer.id && differ(header.cluster, ours);
+  return header.server == peer.id && are_different(header.cluster.value_or(ClusterId{}), ours);
 }
 
 /// As in PeerLink::header, a server that is named by its address may have another id.
 Result<void> check_reply(const MessageHeader& header, const Server& peer, ClusterId ours) {
   const bool is_named_by_address = peer.id.value == peer.address.value;
-  const bool is_other_cluster = differ(header.cluster, ours);
+  const bool is_other_cluster = are_different(header.cluster.value_or(ClusterId{}), ours);
   const bool is_other_server =
       !header.server.value.empty() && header.server != peer.id && !is_named_by_address;
   if (!is_other_cluster && !is_other_server) return {};

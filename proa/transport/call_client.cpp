@@ -197,7 +197,7 @@ Result<void> CallOutbound::check_server(const CallHello& theirs) const {
   if (has_id && !theirs.id.value.empty() && theirs.id != wanted)
     return proa::fail(Errc::not_leader, at + theirs.id.value + " answers");
   const ClusterId ours = options_.cluster ? options_.cluster() : ClusterId{};
-  if (ours != theirs.cluster && ours != ClusterId{} && theirs.cluster != ClusterId{})
+  if (are_different(ours, theirs.cluster))
     return proa::fail(Errc::not_leader, at + "a server of another cluster answers");
   return {};
 }
