@@ -14,5 +14,5 @@ proa_library(core
           membership_test.cpp pending_writes_test.cpp read_index_test.cpp replication_test.cpp
           scenario_test.cpp send_snapshot_test.cpp snapshot_test.cpp stalls_test.cpp startup_test.cpp
           term_index_test.cpp test_cluster.cpp
-          test_cluster_checks.cpp test_log.cpp transfer_test.cpp user_restore_test.cpp votes_test.cpp)
+          test_cluster_checks.cpp test_log.cpp transfer_test.cpp unserved_peers_test.cpp user_restore_test.cpp votes_test.cpp)
 proa_define_folders(scenario_test.cpp)

@@ -80,7 +80,9 @@ Error Consensus::not_leader() const {
   Error error = refusal(Errc::not_leader, "this server is not the leader");
   if (leader_) {
     error.leader = Server{.id = leader_->id, .address = leader_->address};
-    error.detail += "; the leader is " + leader_->id.value + " at " + leader_->address.value;
+    // hashicorp/raft before 1.3.7 sends no id.
+    const std::string name = leader_->id.value.empty() ? "" : leader_->id.value + " ";
+    error.detail += "; the leader is " + name + "at " + leader_->address.value;
   }
   if (const std::string why = bootstrap_obstacle(); !why.empty()) error.detail += "; " + why;
   return error;

@@ -247,9 +247,12 @@ class Consensus {
   void transfer_request_failed(Instant now, Leader& leader, const PeerId& to);
   Error transfer_in_progress() const;
 
-  // stalls.cpp: a leader whose disk or state machine hangs
+  // stalls.cpp: a leader whose disk or state machine hangs, or whose entries reach no majority
   void check_stalls(Instant now, Leader& leader);
   void replace_hung_disk(Instant now, Leader& leader);
+  bool is_unserved(Instant now, const Leader& leader, const Progress& peer) const;
+  bool blocks_majority(Instant now, const Leader& leader) const;
+  void yield_leadership(Instant now);
   const Progress* find_faster_voter(Instant now, Leader& leader) const;
   void hand_over(Instant now, Leader& leader, const Progress& to, const std::string& why);
   /// The leader itself began the transfer.
@@ -271,6 +274,7 @@ class Consensus {
   void compact(LogIndex too_old = {}, LogIndex earlier_snapshot = {});
   void lack_entries_for(Progress& peer);
   void send_snapshot(const Leader& leader, Progress& peer);
+  void pass_log_of(Instant now, const Leader& leader, Progress& peer);
   void adopt_snapshot(const SnapshotMeta& snapshot);
   void learn_from(const SnapshotMeta& snapshot);
   void restart_log(const SnapshotMeta& snapshot);

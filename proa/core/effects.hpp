@@ -120,7 +120,7 @@ struct Incident {
     malformed_request,    ///< refused: its parts contradict each other
     commit_contradicted,  ///< refused: a leader sent other entries for committed indexes
     wrong_address,  ///< refused: the sender means another server, or belongs to another cluster
-    stalled         ///< the disk or state machine of this leader hangs; another server is to lead
+    stalled         ///< this leader's disk, state machine or replication hangs
   };
   Kind kind = {};
   PeerId peer = {};

@@ -129,12 +129,14 @@ bool Consensus::append_received(const Received<AppendEntriesInfo>& received) {
 }
 
 void Consensus::report_committed_conflict(Term leader_term, const Sender& leader, LogIndex index) {
-  report(Incident::Kind::commit_contradicted, leader,
-         "the leader of term " + to_string(leader_term) + " sent a different entry for index " +
-             to_string(index) + ", but this server's log is committed up to " +
-             to_string(commit_index_) +
-             "; the request is refused. A server of this cluster lost its disk or started from an "
-             "old copy of it, or a restore was interrupted");
+  report(
+      Incident::Kind::commit_contradicted, leader,
+      "the leader of term " + to_string(leader_term) + " sent a different entry for index " +
+          to_string(index) + ", but this server's log is committed up to " +
+          to_string(commit_index_) +
+          "; the request is refused. A server of this cluster lost its disk or started from an "
+          "old copy of it, or a restore was interrupted. A leader of hashicorp/raft may also send "
+          "entries that a snapshot has replaced; then transfer its leadership");
 }
 
 void Consensus::truncate_from(LogIndex index) {

@@ -107,6 +107,7 @@ class Repair {
     now_ = now_ + 20ms;
     leader_.step(now_, acknowledged(c, {.term = {4}, .kind = SentKind::heartbeat}));
     leader_.step(now_, DeadlineReached{});
+    terms_.resize(leader_.view().last_log.index.value + 1, 4);  // its no-ops
     if (random_.percent(has_faults ? 30 : 5)) propose();
     if (std::exchange(wants_snapshot_, false) || random_.percent(5)) snapshot_leader();
     if (random_.percent(5)) go_.take_snapshot(terms_);

@@ -30,6 +30,8 @@ class GoFollower : public ::testing::Test {
   bool take() {
     const Effects effects = take_and_persist(server_, now_);
     bool has_sent = false;
+    for (const Incident& incident : effects.incidents)
+      incidents_.push_back(incident.detail);
     for (const SendEntries& send : effects.entries_now) {
       const Sent sent = carry_out(server_, send, now_);
       if (send.to == c) server_.step(now_, acknowledged(c, sent));
@@ -78,6 +80,7 @@ class GoFollower : public ::testing::Test {
   Sent sent_ = {};  ///< the last request to b
   bool is_snapshot_ = false;
   LogIndex end_min_ = {};
+  std::vector<std::string> incidents_ = {};
 };
 
 // A whole term back it would reject a compacted entry, and then get a snapshot before its state.
@@ -112,10 +115,54 @@ TEST_F(GoFollower, ThatHasCompactedAnAcknowledgedEntryIsSearchedFromItsEnd) {
 TEST_F(GoFollower, GetsNoSnapshotUntilOneCanEndAfterItsLog) {
   for (std::uint64_t prev = 100; prev > 40; --prev)
     ASSERT_EQ(after_rejection(105), std::to_string(prev - 1));
-  EXPECT_EQ(after_rejection(105), "nothing");
+  server_.step(now_, rejected(b, sent_, 105, header_));
+  EXPECT_FALSE(take());
   go_on(5);
   EXPECT_TRUE(is_snapshot_);
   EXPECT_EQ(end_min_, LogIndex{106});
+}
+
+TEST_F(GoFollower, MakesALeaderWithoutCommandsCommitNoOpsPastItsLog) {
+  for (std::uint64_t prev = 100; prev > 40; --prev)
+    ASSERT_EQ(after_rejection(400), std::to_string(prev - 1));
+  EXPECT_EQ(after_rejection(400), "snapshot");
+  EXPECT_EQ(end_min_, LogIndex{401});
+  EXPECT_EQ(server_.view().last_log.index, LogIndex{401});
+  EXPECT_THAT(incidents_, testing::ElementsAre(testing::HasSubstr("ends after its log, at 400")));
+}
+
+TEST_F(GoFollower, WithALogFarAheadCausesNoNoOps) {
+  for (std::uint64_t prev = 100; prev > 40; --prev)
+    ASSERT_EQ(after_rejection(1'000'000'000), std::to_string(prev - 1));
+  EXPECT_EQ(after_rejection(1'000'000'000), "nothing");
+  EXPECT_EQ(server_.view().last_log.index, LogIndex{101});
+}
+
+TEST_F(GoFollower, WhoseStoreFailsHasLostNoEntries) {
+  server_.step(now_, acknowledged(b, sent_));
+  go_on(1);
+  const AppendEntriesReply failed{.term = {2}, .last_log = {101}, .header = header_};
+  EXPECT_EQ(after(replied(b, failed, sent_)), "101");
+  EXPECT_EQ(server_.view().peers.at(0).match_index, LogIndex{101});
+  EXPECT_TRUE(incidents_.empty());
+}
+
+// It has compacted all entries but a stale one, and the leader none.
+TEST(AGoFollower, ThatRejectsTheFirstEntryGetsASnapshot) {
+  Consensus server = test::server({.log = {1, 1, 1}, .commit_hint = {3}});
+  Sent sent = elect(server)[0];
+  Instant now = late();
+  for (int answer = 0; answer < 10; ++answer) {
+    server.step(now, rejected(b, sent, 2, {.server = b}));
+    server.step(now = now + 20ms, DeadlineReached{});
+    const Effects effects = server.take_effects();
+    if (!effects.snapshots_now.empty()) {
+      EXPECT_EQ(sent.prev.index, LogIndex{});
+      return;
+    }
+    sent = carry_out(server, effects.entries_now.at(0), now);
+  }
+  ADD_FAILURE() << "the leader only searches its log";
 }
 
 // It may be a Proa server, and the leader may commit nothing without it.

@@ -34,6 +34,18 @@ constexpr std::uint64_t kWriteBytesPerLimit = std::uint64_t{8} << 20;
 /// taken over.
 constexpr int kStandDownTimeouts = 2;
 
+/// A leader steps down if a majority gets no entries from it for this time, or for
+/// kStandDownTimeouts election timeouts if they are longer.
+constexpr Duration kUnservedMin = std::chrono::seconds{5};
+
+/// Then it waits for so many election timeouts before it campaigns. A follower of hashicorp/raft
+/// needs up to three.
+constexpr int kYieldTimeouts = 4;
+
+/// See Consensus::pass_log_of. A peer's log that is further ahead is left to commands.
+constexpr std::uint64_t kNoopsPerRound = 256;
+constexpr std::uint64_t kNoopsMax = 1 << 20;
+
 /// A read round that begins within this time after the last one asks only a majority. The other
 /// voters are asked if the round is unanswered after this time.
 constexpr Duration kQuickReadRound = std::chrono::milliseconds{2};

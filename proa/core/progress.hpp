@@ -47,9 +47,15 @@ struct Progress {
   bool is_in_flight = false;                  ///< a probe or a snapshot has no reply yet
   std::optional<Instant> backoff_until = {};  ///< set after a failure
 
+  Instant advanced_at = {};  ///< the last SendEntries, or the last append that it accepted
+  /// The first of the appends and snapshots that have failed since the peer last accepted one.
+  std::optional<Instant> first_failed_at = {};
+  Instant last_failed_at = {};
+
   unsigned failures = 0;        ///< consecutive failures of appends and snapshots
   bool is_unreachable = false;  ///< the last heartbeat failed
   bool idle_append_due = false;
+  bool waits_for_commits = false;  ///< was reported; see Consensus::pass_log_of
   Instant heartbeat_at = {};
   Instant idle_append_at = {};
 
@@ -90,8 +96,13 @@ struct Progress {
 
   void clear_failures() {
     failures = 0;
+    first_failed_at.reset();
     backoff_until.reset();
-    searches_again = has_rejected = false;
+  }
+
+  void note_accepted() {
+    clear_failures();
+    searches_again = has_rejected = waits_for_commits = false;
   }
 };
 

@@ -75,6 +75,7 @@ void Consensus::check_peer_timers(Instant now, Leader& leader) {
       peer.idle_append_at = now + random_.timeout(options_.commit_timeout);
     }
     if (peer.backoff_until && *peer.backoff_until <= now) peer.backoff_until.reset();
+    if (peer.mode == Progress::Mode::snapshot) pass_log_of(now, leader, peer);
   }
 }
 
@@ -133,6 +134,7 @@ void Consensus::send_entries(Leader& leader) {
     const bool has_news = peer.next_index <= last_index() || peer.idle_append_due;
     if (peer.mode == Progress::Mode::pipeline && !has_news) continue;
     peer.waits_for_driver = true;
+    peer.advanced_at = now_;
     effects_.entries_now.push_back(next_append(leader, peer));
   }
 }
@@ -213,6 +215,8 @@ void Consensus::append_failed(Instant now, const PeerId& to, const Sent& what) {
   const LogIndex from = std::max(peer->match_index, what.prev.index);
   peer->start_over(Progress::Mode::probe, next(from), next_generation());
   peer->has_rejected = false;
+  peer->first_failed_at = peer->first_failed_at.value_or(now);
+  peer->last_failed_at = now;
   begin_backoff(now, *peer);
 }
 
@@ -271,8 +275,7 @@ void Consensus::note_contact(Instant now, Progress& peer, const Sent& what) {
   peer.acknowledged_round = std::max(peer.acknowledged_round, what.round);
   if (std::exchange(peer.is_unreachable, false)) {
     effects_.events.emplace_back(HeartbeatResumed{.peer = peer.server.id});
-    peer.backoff_until.reset();  // reachable again: end the backoff
-    peer.failures = 0;
+    peer.clear_failures();  // reachable again: end the backoff
   }
   confirm_reads();
 }
@@ -294,7 +297,8 @@ void Consensus::append_accepted(Instant now, Progress& peer, LogIndex last) {
     peer.goal = last_index();
     peer.goal_set_at = now;
   }
-  peer.clear_failures();
+  peer.note_accepted();
+  peer.advanced_at = now;
   send_timeout_now_if_ready(now);
   advance_commit(now);
   if (Leader* const leader = leading()) {
@@ -305,12 +309,21 @@ void Consensus::append_accepted(Instant now, Progress& peer, LogIndex last) {
 void Consensus::append_rejected(Instant now, Progress& peer,
                                 const Replied<AppendEntriesReply>& replied) {
   const AppendEntriesReply& reply = replied.message;
+  const LogIndex rejected = replied.what.prev.index;
+  // hashicorp/raft has found the previous entry, and its store has failed.
+  if (peer.may_run_go() && !reply.no_retry_backoff &&
+      has_another_entry(peer.match_index, rejected, reply.last_log)) {
+    peer.start_over(Progress::Mode::probe, next(rejected), next_generation());
+    return begin_backoff(now, peer);
+  }
   const bool searched_again = peer.searches_again;
   peer.has_rejected = peer.mode == Progress::Mode::probe;  // in a pipeline later ones may succeed
-  const LogIndex before = step_back(peer, replied.what.prev.index, reply.last_log);
-  const bool begins_again = replied.what.prev.index <= before && searched_again;
+  const LogIndex before = step_back(peer, rejected, reply.last_log);
+  const bool begins_again = rejected <= before && searched_again;
   // An old Go server has got a snapshot that ends within its stale entries; see send_snapshot.
-  const bool needs_snapshot = begins_again && peer.may_run_go() && !peer.runs_go();
+  // Any Go server rejects even the first entry, if it has compacted all but stale ones.
+  const bool rejects_all = rejected == LogIndex{} && reply.last_log < commit_index_;
+  const bool needs_snapshot = begins_again && peer.may_run_go() && (!peer.runs_go() || rejects_all);
   peer.start_over(needs_snapshot ? Progress::Mode::snapshot : Progress::Mode::probe, next(before),
                   next_generation());
   if (begins_again || !reply.no_retry_backoff) begin_backoff(now, peer);

@@ -3,6 +3,7 @@
 
 #include "proa/base/assert.hpp"
 #include "proa/core/consensus.hpp"
+#include "proa/core/limits.hpp"
 #include "proa/core/request_check.hpp"
 
 namespace proa::core {
@@ -183,6 +184,24 @@ void Consensus::send_snapshot(const Leader& leader, Progress& peer) {
 }
 
 /// After an installed snapshot, continues with the entries after it; after a failure, retries.
+/// Without commands, a Go peer could wait for ever for a snapshot that ends after its log. The
+/// cluster would then survive one failure less. So the leader commits no-ops up to there.
+void Consensus::pass_log_of(Instant now, const Leader& leader, Progress& peer) {
+  if (!peer.runs_go() || peer.last_log < commit_index_ || !answered_lately(now, peer)) return;
+  if (peer.is_in_flight) return;
+  if (!std::exchange(peer.waits_for_commits, true)) {
+    report(Incident::Kind::stalled, {.id = peer.server.id, .address = peer.server.address},
+           peer.server.id.value + " runs hashicorp/raft and needs a snapshot that ends after its " +
+               "log, at " + to_string(peer.last_log) +
+               "; it takes no entries until a majority of other servers has committed that far");
+  }
+  const bool may_append = !leader.transfer && !leader.restoring && has_vote(self());
+  if (!may_append || commit_index_ < last_index()) return;
+  const std::uint64_t missing = peer.last_log.value - last_index().value;
+  for (std::uint64_t i = 0; missing < kNoopsMax && i <= missing && i < kNoopsPerRound; ++i)
+    append_own({.count = 1, .kind = EntryKind::noop});
+}
+
 void Consensus::on(Instant now, const Replied<InstallSnapshotReply>& replied) {
   const InstallSnapshotReply& reply = replied.message;
   if (is_newer(reply.term)) return adopt_newer_term(now, reply.term);
@@ -199,7 +218,7 @@ void Consensus::on(Instant now, const Replied<InstallSnapshotReply>& replied) {
   peer->match_index = std::max(peer->match_index, replied.what.last);
   peer->catches_up_from = peer->match_index;
   peer->start_over(Progress::Mode::probe, next(peer->match_index), next_generation());
-  peer->clear_failures();
+  peer->note_accepted();
   advance_commit(now);
 }
 

@@ -12,6 +12,7 @@ void Consensus::check_stalls(Instant now, Leader& leader) {
                                           [](const Progress& peer) { return peer.has_vote(); });
   if (is_only_voter) return;
   if (disk_stalls(now)) return replace_hung_disk(now, leader);
+  if (blocks_majority(now, leader)) return yield_leadership(now);
   const Progress* faster = find_faster_voter(now, leader);
   if (faster == nullptr || leader.transfer || leader.restoring) return;
   leader.apply_lag->since = now;  // for the next attempt, if this one fails
@@ -35,6 +36,44 @@ void Consensus::replace_hung_disk(Instant now, Leader& leader) {
   const LogIndex enough = std::min(next(durable_index()), last_index());
   if (!answered_lately(now, successor) || successor.match_index < enough) return;
   hand_over(now, leader, successor, why);
+}
+
+/// Whether entries for the peer fail again and again, as on a line that drops large packets, or the
+/// driver does not finish reading them. The transport fails only a request without progress, so a
+/// slow transfer does not count. Neither does a peer that has received entries and has not stored
+/// them: no leader could do better.
+bool Consensus::is_unserved(Instant now, const Leader& leader, const Progress& peer) const {
+  if (leader.first_index <= peer.match_index && peer.match_index < peer.last_log) return false;
+  const Duration limit =
+      std::max(kUnservedMin, multiplied(options_.election_timeout, kStandDownTimeouts));
+  if (peer.first_failed_at && limit <= peer.last_failed_at - *peer.first_failed_at) return true;
+  const bool is_sending =
+      peer.mode == Progress::Mode::pipeline && next(peer.match_index) < peer.next_index;
+  return peer.waits_for_driver && !is_sending && limit <= now - peer.advanced_at;
+}
+
+/// Whether this leader's entries reach no majority, while its heartbeats keep a majority of other
+/// voters from electing another one. After a user's restore only this server has the new state.
+bool Consensus::blocks_majority(Instant now, const Leader& leader) const {
+  const bool spreads_restore = leader.restored != LogIndex{} && commit_index_ <= leader.restored;
+  if (leader.restoring || spreads_restore) return false;
+  const auto answers = [&](const Progress& peer) { return answered_lately(now, peer); };
+  const auto gets_entries = [&](const Progress& peer) {
+    return answers(peer) && !is_unserved(now, leader, peer);
+  };
+  return !quorum(leader).meets(true, gets_entries) && quorum(leader).meets(false, answers);
+}
+
+/// A transfer needs a voter with the whole log. And with that log, this server would win the next
+/// election too, so it lets the others begin.
+void Consensus::yield_leadership(Instant now) {
+  report(
+      Incident::Kind::stalled, options_.self,
+      "a majority answers the heartbeats of this server and gets no entries from it, so it stops "
+      "being the leader; check whether its disk can be read, and whether its network carries "
+      "large packets (MTU)");
+  become_follower(now, StepDownCause::no_majority);
+  reset_election_deadline(now, multiplied(options_.election_timeout, kYieldTimeouts));
 }
 
 /// Returns a voter that an election timeout ago had already applied what this leader's state

@@ -21,8 +21,9 @@ Result<OpenSnapshot> open_newest(const SnapshotStore& store, LogIndex end_min, b
     if (snapshot) return snapshot;
     failures += "\n  " + meta.id + ": " + to_string(snapshot.error());
   }
+  const std::string what = failures.empty() ? " exists yet" : " can be read";
   return fail(Errc::snapshot_not_found, "no snapshot that reaches index " + to_string(end_min) +
-                                            " can be read; another is taken" + failures);
+                                            what + "; another is taken" + failures);
 }
 
 /// Reads up to one full chunk. Empty at the end of the state.

@@ -35,8 +35,8 @@ void StateMetrics::on_effects(const core::Effects& effects, const core::View& vi
   deadline_passed_ = false;
 }
 
-/// A leader that steps down in its own term has lost its majority, was removed, or its disk or
-/// state machine hangs.
+/// A leader that steps down in its own term has lost its majority, was removed, or its disk,
+/// state machine or replication hangs.
 void StateMetrics::on_role(const core::Effects& effects, const core::View& view) {
   metrics_->increment(counter_of(view.role), 1);
   if (!deadline_passed_) return;

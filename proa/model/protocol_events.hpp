@@ -45,7 +45,7 @@ struct ElectionStarted {
 
 enum class StepDownCause : std::uint8_t {
   newer_term,   ///< another server has a newer term
-  no_majority,  ///< no majority replied within Config::leader_lease_timeout
+  no_majority,  ///< no majority replied within Config::leader_lease_timeout, or got its entries
   transferred,  ///< another server was elected after a leadership transfer
   removed,      ///< its removal or demotion is committed
   disk_stalled  ///< its disk does not finish a write

@@ -152,7 +152,7 @@ void Publisher::log_unless_repeated(LogLevel level, const std::string& text, Las
 
 void Publisher::on_incident(const core::Incident& incident) {
   log_unless_repeated(LogLevel::warn, incident.detail, last_incident_);
-  if (incident.kind == core::Incident::Kind::stalled) return;  // RoleChanged follows
+  if (incident.kind == core::Incident::Kind::stalled) return;  // no peer is at fault
   if (incident.kind == core::Incident::Kind::peer_lost_log) {
     return publish(PeerLostLog{.peer = incident.peer, .detail = incident.detail});
   }
