@@ -236,13 +236,16 @@ class ScriptedSnapshots final : public SnapshotStore {
     if (!checks_late || !unreadable_.contains(id)) return open(id);
     return OpenSnapshot{.meta = store_.open(id)->meta, .state = std::make_unique<BrokenSource>()};
   }
-  Result<void> remove(const std::string& id) override { return store_.remove(id); }
+  Result<void> remove(const std::string& id) override {
+    return removes ? store_.remove(id) : SnapshotStore::remove(id);
+  }
   bool allows_late_removal() const override { return removes_late; }
 
   void make_newest_unreadable() { unreadable_.insert(list()->front().id); }
   void break_newest_after_opening() { broken_ = list()->front().id; }
 
   bool checks_late = false;
+  bool removes = true;
   bool removes_late = true;
   std::optional<Error> close_fails;
   std::size_t closes = 0;  ///< that would remove old snapshots

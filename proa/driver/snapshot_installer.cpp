@@ -7,6 +7,15 @@
 #include "proa/driver/log.hpp"
 
 namespace proa::driver {
+namespace {
+
+/// The leader of a restore commits an entry after its snapshot only when a majority has that
+/// snapshot. hashicorp/raft sends no commit index.
+bool is_in_doubt(const InstallSnapshotRequest& request) {
+  return request.leader_commit <= request.snapshot.last.index;
+}
+
+}  // namespace
 
 void SnapshotInstaller::start(core::RequestId id, const IncomingSnapshot& incoming) {
   PROA_ASSERT(!install_);
@@ -43,8 +52,10 @@ void SnapshotInstaller::cancel(const std::string& why) {
 
 void SnapshotInstaller::on_stored(Result<std::string> id) {
   if (id) install_->sink = install_->receiver->take_sink();
+  const bool may_be_stored = !id && install_->receiver->may_have_stored(id.error());
   install_->receiver.reset();
   if (id) return restore(*id);
+  if (may_be_stored && is_in_doubt(install_->request)) return stop_beside_snapshot(id.error());
   log(*parts_.logger, LogLevel::warn, "a snapshot was not received: " + to_string(id.error()));
   if (id.error().code == Errc::io_error) around_.pause.refuse_next(id.error());  // a full disk
   const core::SnapshotInstalled failed{.id = install_->id, .error = std::move(id).error()};
@@ -56,11 +67,8 @@ void SnapshotInstaller::on_stored(Result<std::string> id) {
 void SnapshotInstaller::restore(const std::string& id) {
   install_->had_snapshot = has_snapshot_();
   const LogIndex last = install_->request.snapshot.last.index;
-  // The leader of a restore commits an entry after its snapshot only when a majority has that
-  // snapshot. hashicorp/raft sends no commit index.
-  const bool is_in_doubt = install_->request.leader_commit <= last;
   around_.applier.restore(
-      parts_.snapshots, {.id = id, .last = last, .is_in_doubt = is_in_doubt},
+      parts_.snapshots, {.id = id, .last = last, .is_in_doubt = is_in_doubt(install_->request)},
       [this, id](Result<void> result) {
         if (!has_stopped_) return on_restored(id, std::move(result));
         if (result || result.error().outcome != Outcome::not_executed) return;
@@ -116,6 +124,10 @@ void SnapshotInstaller::on_discarded(Error why, const Result<bool>& removed) {
     why.detail += kOnlySnapshotAdvice;
     return around_.turn.stop_after(std::move(why));
   }
+  if (!removed && is_in_doubt(install_->request)) {
+    why.detail += "; it cannot be removed: " + removed.error().detail;
+    return stop_beside_snapshot(std::move(why));
+  }
   log(*parts_.logger, LogLevel::error,
       why.detail + ". This server keeps its state and asks for a snapshot again in " +
           to_string(SnapshotPause::kPause));
@@ -123,6 +135,14 @@ void SnapshotInstaller::on_discarded(Error why, const Result<bool>& removed) {
   const Install done = *std::exchange(install_, std::nullopt);
   around_.pause.refuse_next(why);
   around_.turn.step(core::SnapshotInstalled{.id = done.id, .error = std::move(why)});
+}
+
+/// A later leader may lack the snapshot of a restore. The next start would use that snapshot and
+/// drop the log, with the entries of that leader which this server had acknowledged.
+void SnapshotInstaller::stop_beside_snapshot(Error why) {
+  why.detail += ". The next start may find this snapshot of " + install_->request.leader.id.value +
+                ", which a majority might lack, so this server must not go on without it";
+  around_.turn.stop_after(std::move(why));
 }
 
 void SnapshotInstaller::warn_if_kept(const Result<bool>& removed) const {

@@ -58,6 +58,7 @@ class SnapshotInstaller {
   void on_restored(const std::string& id, Result<void> result);
   void discard(const std::string& id, Error why);
   void on_discarded(Error why, const Result<bool>& removed);
+  void stop_beside_snapshot(Error why);
   void warn_if_kept(const Result<bool>& removed) const;
 
   SnapshotReceiverParts parts_;

@@ -148,6 +148,36 @@ TEST_F(SnapshotInstallerOfAFollower, StopsTheServerWhenTheStateBeforeIsLostToo) 
   EXPECT_TRUE(turn.inputs.empty());
 }
 
+/// A snapshot may stay stored although the state machine has not restored it.
+struct LeftOverSnapshot : SnapshotInstallerOfAFollower {
+  bool stops_the_server(LogIndex leader_commit) {
+    state = std::make_shared<BytePipe>();
+    IncomingSnapshot snapshot = incoming(12);
+    snapshot.request.leader_commit = leader_commit;
+    installer.start({4}, snapshot);
+    send_state(12);
+    settle();
+    if (turn.failure) return true;
+    EXPECT_TRUE(turn.take<core::SnapshotInstalled>().error.has_value());
+    return false;
+  }
+};
+
+TEST_F(LeftOverSnapshot, OfAFailedCloseStopsTheServerUnlessAMajorityHasIt) {
+  snapshots->close_fails = refusal(Errc::io_error, "no room");
+  EXPECT_FALSE(stops_the_server({9}));
+  snapshots->close_fails->outcome = Outcome::unknown;
+  EXPECT_FALSE(stops_the_server({10}));
+  EXPECT_TRUE(stops_the_server({9}));
+}
+
+TEST_F(LeftOverSnapshot, OfAFailedRemovalStopsTheServerUnlessAMajorityHasIt) {
+  fsm->refuses_bytes = 12;
+  snapshots->removes = false;
+  EXPECT_FALSE(stops_the_server({10}));
+  EXPECT_TRUE(stops_the_server({9}));
+}
+
 TEST_F(SnapshotInstallerOfAFollower, RemovesASnapshotThatIsRefusedDuringAStop) {
   fsm->refuses_bytes = 12;
   installer.start({4}, incoming(12));

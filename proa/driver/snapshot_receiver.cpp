@@ -27,6 +27,7 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
   std::uint64_t received() const { return received_.copy(); }
   /// Any thread, after the end.
   std::unique_ptr<SnapshotSink> take_sink() { return std::move(sink_); }
+  bool has_tried_close() const { return has_tried_close_; }
 
  private:
   /// A FileSnapshotStore writes this many full chunks at once, without its buffer.
@@ -90,6 +91,7 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
     // The state machine may need the space of the old snapshots for its own files.
     keeps_old_ =
         snapshots_->allows_late_removal() && logs_ != nullptr && logs_->has_space_for(meta().size);
+    has_tried_close_ = true;
     PROA_TRY(keeps_old_ ? sink_->close_and_keep_old() : sink_->close());
     return sink_->id();
   }
@@ -110,6 +112,7 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
   std::uint64_t chunks_ = 0;       ///< all that were received
   Guarded<std::uint64_t> received_;
   bool keeps_old_ = false;
+  bool has_tried_close_ = false;
   Ended ended_ = {};
 };
 
@@ -137,6 +140,10 @@ void SnapshotReceiver::start(Fn<void(Result<std::string>)> stored) {
 }
 
 std::unique_ptr<SnapshotSink> SnapshotReceiver::take_sink() { return storing_->take_sink(); }
+
+bool SnapshotReceiver::may_have_stored(const Error& error) const {
+  return storing_->has_tried_close() && error.outcome != Outcome::not_executed;
+}
 
 LongWork SnapshotReceiver::progress() const {
   return {.kind = LongWork::Kind::receive_snapshot,

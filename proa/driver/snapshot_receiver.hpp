@@ -51,6 +51,8 @@ class SnapshotReceiver {
   /// Only after `stored` was called with an id. The next close of this sink removes the old
   /// snapshots, which may take seconds. nullptr: they are removed already.
   std::unique_ptr<SnapshotSink> take_sink();
+  /// Only after `stored` was called with this error: whether the next start may find the snapshot.
+  bool may_have_stored(const Error& error) const;
   void stop(Error why);  ///< `stored` is still called
   LongWork progress() const;
 
