@@ -265,6 +265,7 @@ class Consensus {
     RequestId request = {};
     Term term = {};  ///< of the leader that sent the snapshot
     SnapshotMeta snapshot = {};
+    std::optional<ProposalId> own_restore = {};  ///< instead of a request; see abandon_restore
   };
   void on(Instant now, const SnapshotTaken& taken);
   void on(Instant now, const LogFilled& filled);
@@ -282,6 +283,7 @@ class Consensus {
 
   // user_restore.cpp: a user's snapshot replaces the state of the cluster
   void on(Instant now, const RestoreRequested& requested);
+  void on(Instant now, const RestoreClosing& closing);
   void on(Instant now, const RestoreStored& stored);
   void on(Instant now, const RestoreEnded& ended);
   Result<void> may_restore(const Leader& leader, const RestoreRequested& requested) const;

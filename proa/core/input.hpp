@@ -208,6 +208,12 @@ struct RestoreRequested {
   LogIndex snapshot_last = {};
 };
 
+/// The snapshot of Effects::restore is being made durable, so the next start may find it.
+/// RestoreStored or RestoreEnded follows. If leadership is lost first, only RestoreEnded does.
+struct RestoreClosing {
+  ProposalId id = {};
+};
+
 /// The snapshot of Effects::restore is durable. The state machine may still refuse it.
 struct RestoreStored {
   ProposalId id = {};
@@ -235,6 +241,6 @@ using Input = std::variant<
     Received<TimeoutNowRequest>, Received<InstallSnapshotRequest>, Replied<RequestVoteReply>,
     Replied<RequestPreVoteReply>, Replied<AppendEntriesReply>, Replied<TimeoutNowReply>,
     Replied<InstallSnapshotReply>, SnapshotTaken, LogFilled, SnapshotInstalled, RestoreRequested,
-    RestoreStored, RestoreEnded, BootstrapRequested, CommitAwaited>;
+    RestoreClosing, RestoreStored, RestoreEnded, BootstrapRequested, CommitAwaited>;
 
 }  // namespace proa::core

@@ -60,7 +60,7 @@ bool Consensus::is_confirmed(const Leader& leader, const Confirmation& by) const
 /// index yet. Afterwards a read must see that snapshot, which the next leader may lack until the
 /// entry after it is committed.
 bool Consensus::knows_read_index(const Leader& leader) const {
-  const bool has_index = !leader.restoring || !leader.restoring->is_stored;
+  const bool has_index = !leader.restoring || leader.restoring->stage != Restoring::Stage::stored;
   const bool has_committed = leader.first_index <= commit_index_ && leader.restored < commit_index_;
   return has_index && has_committed;
 }

@@ -42,9 +42,10 @@ struct Transfer {
 
 /// A user's snapshot that is being stored and restored. The leader appends nothing meanwhile.
 struct Restoring {
+  enum class Stage : std::uint8_t { copying, closing, stored };
   ProposalId id = {};
   LogPosition last = {};  ///< the position that the snapshot gets in the log
-  bool is_stored = false;
+  Stage stage = Stage::copying;
 };
 
 /// For how long another server has done better than the leader, whose state machine makes no

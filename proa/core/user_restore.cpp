@@ -56,11 +56,16 @@ bool Consensus::restores(ProposalId id) {
   return leader != nullptr && leader->restoring && leader->restoring->id == id;
 }
 
+void Consensus::on(Instant, const RestoreClosing& closing) {
+  if (restores(closing.id)) leading()->restoring->stage = Restoring::Stage::closing;
+}
+
 void Consensus::on(Instant, const RestoreStored& stored) {
-  if (restores(stored.id)) leading()->restoring->is_stored = true;
+  if (restores(stored.id)) leading()->restoring->stage = Restoring::Stage::stored;
 }
 
 void Consensus::on(Instant now, const RestoreEnded& ended) {
+  if (installing_ && installing_->own_restore == ended.id) installing_.reset();
   if (!restores(ended.id)) return;
   const Restoring done = *std::exchange(leading()->restoring, std::nullopt);
   if (!ended.error) leading()->restored = done.last.index;
@@ -75,14 +80,19 @@ void Consensus::on(Instant now, const RestoreEnded& ended) {
 
 /// Leadership is lost. The next start would continue from a stored snapshot and drop the log, with
 /// the entries of the new leader that this server has acknowledged by then. So it does that now.
+/// The driver removes a snapshot that it is still closing. Until then this server promises no more
+/// than a follower that installs it.
 void Consensus::abandon_restore(const Restoring& restoring, Error why) {
-  if (restoring.is_stored) {
+  if (restoring.stage == Restoring::Stage::copying) return fail_proposal(restoring.id, 1, why);
+  if (restoring.stage == Restoring::Stage::stored) {
     continue_after_restored(restoring.last);
-    why.outcome = Outcome::unknown;
-    why.detail =
-        "this server stopped being the leader after it had stored the snapshot; repeat "
-        "the restore on the new leader";
+  } else {
+    installing_ = Installing{.snapshot = {.last = restoring.last}, .own_restore = restoring.id};
   }
+  why.outcome = Outcome::unknown;
+  why.detail =
+      "this server stopped being the leader when it may have stored the snapshot; repeat the "
+      "restore on the new leader";
   fail_proposal(restoring.id, 1, why);
 }
 

@@ -94,6 +94,25 @@ TEST(UserRestore, ThatIsStoredReplacesTheLogOfALeaderThatIsDeposed) {
   EXPECT_EQ(server.view().snapshot, (LogPosition{{2}, {101}}));
 }
 
+TEST(UserRestore, ThatIsBeingClosedKeepsADeposedLeaderFromPromisesUntilItIsRemoved) {
+  Consensus server = settled_leader();
+  server.step(late(), RestoreRequested{.id = {7}, .snapshot_last = {100}});
+  server.step(late(), RestoreClosing{.id = {7}});
+  server.step(late(), received(heartbeat(c, {5}), 2));
+  EXPECT_EQ(take_and_persist(server, late()).complete.at(0).error->outcome, Outcome::unknown);
+  const auto last_after_an_append = [&] {
+    server.step(late(), received(append(c, {5}, {{2}, {2}}, {5}), 3));
+    take_and_persist(server, late());
+    return server.view().last_log;
+  };
+  EXPECT_EQ(last_after_an_append(), (LogPosition{{2}, {2}}));
+  server.step(late(late()), DeadlineReached{});
+  EXPECT_EQ(server.view().role, Role::follower);
+  server.step(late(late()), RestoreEnded{.id = {7}, .error = Error{}});
+  EXPECT_EQ(last_after_an_append(), (LogPosition{{5}, {3}}));
+  EXPECT_EQ(server.view().snapshot, LogPosition{});
+}
+
 TEST(UserRestore, LetsNoSnapshotBeSentUntilItHasEnded) {
   Consensus server = settled_leader();
   server.step(late(), Proposed{.first = {6}});

@@ -62,9 +62,11 @@ TEST_F(DriverRestore, RestoresTheStateMachineAndRestartsTheLogBehindTheSnapshot)
 struct ReadBehindARestore : DriverRestoreWithLanes {
   ReadBehindARestore() {
     become_leader();
-    runtime->block_lane_until(Lane::snapshot, scheduler.now() + 20ms);
+    runtime->block_lane_until(Lane::fsm, scheduler.now() + 5ms);
     restore();
     settle();
+    runtime->block_lane_until(Lane::snapshot, scheduler.now() + 20ms);  // for the close
+    run_for(6ms);
     runtime->block_lane_until(Lane::fsm, scheduler.now() + 30ms);
     for (const char* name : {"first", "second"}) {
       read(name);

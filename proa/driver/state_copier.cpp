@@ -54,6 +54,7 @@ void StateCopier::end(Result<void> result) {
 }
 
 Result<std::string> StateCopier::close() {
+  if (cancelled_.copy()) return refused(Errc::shutdown, "cancelled");
   PROA_TRY(sink_->close_and_keep_old());
   return sink_->id();
 }

@@ -25,8 +25,7 @@ class StateCopier : public std::enable_shared_from_this<StateCopier> {
 
   /// Calls `copied` once, on the loop. The state is then written, but not yet durable.
   void start(SnapshotMeta meta, Fn<void(Result<void>)> copied);
-  /// Makes the copied state durable. On the loop, with one sync of at most
-  /// FileSnapshotStore::kSyncBytes.
+  /// Makes the copied state durable, unless cancel() came first. On the snapshot lane.
   Result<std::string> close();
   /// After close(): removes old snapshots, on the lane. Otherwise the next snapshot does that.
   void remove_old();

@@ -41,22 +41,34 @@ void UserRestore::copy(const core::RestoreOrder& order) {
       lifetime_.guard([this, order](const Result<void>& copied) { on_copied(order, copied); }));
 }
 
-/// Waits for a running call of Fsm::apply, so that the restore follows install() at once. A server
-/// that loses its leadership in between drops its log.
+/// Waits for a running call of Fsm::apply, and close() lets no other begin. So the restore follows
+/// as soon as the snapshot is durable. A server that loses its leadership in between drops its log.
 void UserRestore::on_copied(const core::RestoreOrder& order, const Result<void>& copied) {
   if (!copied) {
-    return around_.turn.step(core::RestoreEnded{.id = order.id, .error = copied.error()});
+    Error why = copied.error();
+    why.outcome = Outcome::not_executed;
+    return around_.turn.step(core::RestoreEnded{.id = order.id, .error = std::move(why)});
   }
   around_.applier.between_calls(
       {.on_lane = [](LogIndex) {},
-       .done = lifetime_.guard([this, order](Duration) { install(order); })});
+       .done = lifetime_.guard([this, order](Duration) { close(order); })});
 }
 
-/// Syncs the snapshot on the loop: this server must not lose leadership between the moment when the
-/// snapshot is durable and the moment when the core knows that.
-void UserRestore::install(const core::RestoreOrder& order) {
+void UserRestore::close(const core::RestoreOrder& order) {
   if (!still_leads(order)) return;  // on_failed() follows or has been called
-  Result<std::string> stored = running_->copier->close();
+  is_closing_ = true;
+  around_.applier.pause();
+  around_.turn.step(core::RestoreClosing{.id = order.id});
+  around_.snapshot_lane.post(lane_task(
+      parts_.runtime, [copier = running_->copier] { return copier->close(); },
+      lifetime_.guard(
+          [this, order](Result<std::string> stored) { on_closed(order, std::move(stored)); })));
+}
+
+void UserRestore::on_closed(const core::RestoreOrder& order, Result<std::string> stored) {
+  around_.applier.resume();
+  if (stored && !still_leads(order)) return abandon(order, *stored);
+  is_closing_ = false;
   if (!stored && stored.error().outcome != Outcome::not_executed) {
     // The snapshot may be on disk. A later start would find it, but the log would not fit it.
     return around_.turn.stop_after(std::move(stored).error());
@@ -72,6 +84,26 @@ void UserRestore::install(const core::RestoreOrder& order) {
                             if (done) return restored();
                             on_refused(order, id, std::move(done).error());
                           });
+}
+
+/// Leadership was lost before the state machine got the snapshot, so this server can keep its log.
+void UserRestore::abandon(const core::RestoreOrder& order, const std::string& id) {
+  const bool needs_one = around_.core.view().snapshot.index != LogIndex{};
+  around_.snapshot_lane.post(lane_task(
+      parts_.runtime,
+      [snapshots = parts_.snapshots, id, needs_one] {
+        return remove_refused(*snapshots, id, needs_one);
+      },
+      lifetime_.guard([this, order](const Result<bool>& removed) {
+        Error why{.code = Errc::io_error, .detail = "leadership was lost during a restore"};
+        is_closing_ = false;
+        if (removed && *removed)
+          return around_.turn.step(core::RestoreEnded{.id = order.id, .error = std::move(why)});
+        why.detail += ", and its snapshot cannot be removed: " +
+                      (removed ? "it is the only one" : removed.error().detail) +
+                      "; start this server again, and repeat the restore";
+        around_.turn.stop_after(std::move(why));
+      })));
 }
 
 /// A change of the members has its effect. So may a command: followers may have its entry, and the
@@ -90,8 +122,8 @@ void UserRestore::on_restored(const core::RestoreOrder& order, const std::string
   around_.turn.step(core::RestoreEnded{.id = order.id});
 }
 
-/// Removes the snapshot on the loop, for the reason of install. A server that leads no more has
-/// dropped its log for the snapshot, so it cannot go on.
+/// A server that leads no more has dropped its log for the snapshot, so it cannot go on. The loop
+/// itself removes the snapshot, so that leadership is not lost meanwhile.
 void UserRestore::on_refused(const core::RestoreOrder& order, const std::string& id, Error why) {
   why.detail = "the state machine cannot restore the snapshot: " + why.detail;
   if (why.outcome != Outcome::not_executed || !still_leads(order)) {

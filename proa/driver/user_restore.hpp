@@ -35,7 +35,7 @@ class UserRestore {
   UserRestore(UserRestoreParts parts, Surroundings around)
       : parts_(std::move(parts)), around_(around) {}
 
-  bool busy() const { return running_.has_value(); }
+  bool busy() const { return running_.has_value() || is_closing_; }
   void start(RestoreCall call);
   /// The core has chosen the end of the snapshot.
   void copy(const core::RestoreOrder& order);
@@ -53,7 +53,9 @@ class UserRestore {
     std::uint64_t bytes = 0;
   };
   void on_copied(const core::RestoreOrder& order, const Result<void>& copied);
-  void install(const core::RestoreOrder& order);
+  void close(const core::RestoreOrder& order);
+  void on_closed(const core::RestoreOrder& order, Result<std::string> stored);
+  void abandon(const core::RestoreOrder& order, const std::string& id);
   void on_restored(const core::RestoreOrder& order, const std::string& id);
   void on_refused(const core::RestoreOrder& order, const std::string& id, Error why);
   bool still_leads(const core::RestoreOrder& order) const;
@@ -61,6 +63,7 @@ class UserRestore {
   UserRestoreParts parts_;
   Surroundings around_;
   std::optional<Running> running_;
+  bool is_closing_ = false;  ///< or removing the snapshot again; also after on_failed()
   Lifetime lifetime_;
 };
 

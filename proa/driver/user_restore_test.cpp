@@ -51,12 +51,32 @@ struct UserRestoreOfALeader : PartsOfADriver {
   core::RestoreOrder order() const {
     return {.id = id, .last = {core.view().term, {51}}, .configuration = {.index = {2}}};
   }
-  /// Until the state machine has answered.
-  void copy_and_restore() {
+  void copy() {
     restore.copy(order());
     settle();
+    EXPECT_EQ(turn.take<core::RestoreClosing>().id, id);
+  }
+  /// Until the core is told that the snapshot is stored.
+  void store() {
+    restore.copy(order());
+    while (turn.inputs.size() < 2 && scheduler.run_next()) {
+    }
+    EXPECT_EQ(turn.take<core::RestoreClosing>().id, id);
     EXPECT_EQ(turn.take<core::RestoreStored>().id, id);
-    applier.start_next();  // as the driver does at the end of its turn
+  }
+  /// Until the snapshot is stored and the loop does not know that yet.
+  void depose_during_the_close() {
+    restore.copy(order());
+    while (snapshots->list()->empty() && scheduler.run_next()) {
+    }
+    EXPECT_EQ(turn.take<core::RestoreClosing>().id, id);
+    core.step(runtime->now(), core::Replied<AppendEntriesReply>{.message = {.term = {9}}});
+    restore.on_failed(id);
+    EXPECT_TRUE(restore.busy());
+  }
+  /// Until the state machine has answered.
+  void copy_and_restore() {
+    store();
     settle();
   }
 
@@ -84,10 +104,8 @@ TEST_F(UserRestoreOfALeader, StoresTheStateTellsTheCoreAndRestoresTheStateMachin
 // That takes seconds for a large one, and the loop must send heartbeats.
 TEST_F(UserRestoreOfALeader, RemovesOldSnapshotsOnTheLane) {
   start(10);
-  restore.copy(order());
-  settle();
+  store();
   runtime->block_lane_until(Lane::snapshot, runtime->now() + std::chrono::hours{1});
-  applier.start_next();
   settle();
   EXPECT_EQ(applier.applied(), LogIndex{51});
   EXPECT_EQ(snapshots->closes, 0U);
@@ -120,9 +138,7 @@ TEST_F(UserRestoreOfALeader, RemovesARefusedSnapshotAlsoWhileTheServerStops) {
   ASSERT_TRUE((*snapshots->create(*one_server().snapshot))->close());
   fsm->refuses_bytes = 7;
   start(7);
-  restore.copy(order());
-  settle();
-  applier.start_next();
+  store();
   restore.stop();
   settle();
   EXPECT_EQ(snapshots->list()->size(), 1U);
@@ -132,9 +148,7 @@ TEST_F(UserRestoreOfALeader, RemovesARefusedSnapshotAlsoWhileTheServerStops) {
 TEST_F(UserRestoreOfALeader, AbortsNoCommandOnceTheServerHasStopped) {
   add_entry(3, "command");
   start(10);
-  restore.copy(order());
-  settle();
-  applier.start_next();
+  store();
   restore.stop();
   settle();
   EXPECT_EQ(answered(), "");
@@ -144,10 +158,8 @@ TEST_F(UserRestoreOfALeader, AbortsNoCommandOnceTheServerHasStopped) {
 TEST_F(UserRestoreOfALeader, StopsADeposedServerWhoseStateMachineRefusesTheState) {
   fsm->refuses_bytes = 7;
   start(7);
-  restore.copy(order());
-  settle();
+  store();
   core.step(runtime->now(), core::Replied<AppendEntriesReply>{.message = {.term = {9}}});
-  applier.start_next();
   settle();
   EXPECT_TRUE(turn.failure.has_value());
   EXPECT_EQ(snapshots->list()->size(), 1U);
@@ -156,28 +168,61 @@ TEST_F(UserRestoreOfALeader, StopsADeposedServerWhoseStateMachineRefusesTheState
 TEST_F(UserRestoreOfALeader, TellsTheCoreWhenTheStateCannotBeStored) {
   snapshots->close_fails = refusal(Errc::io_error, "no room");
   start(10);
-  restore.copy(order());
-  settle();
+  copy();
   EXPECT_TRUE(turn.take<core::RestoreEnded>().error.has_value());
   EXPECT_FALSE(turn.failure.has_value());
 }
 
-// A later start may find the snapshot, but the log would not fit it.
 // An endless source would fill the disk, and the leader refuses commands meanwhile.
 TEST_F(UserRestoreOfALeader, StopsReadingASourceThatExceedsItsSize) {
   start(10, std::size_t{4} << 20);
   restore.copy(order());
   settle();
-  EXPECT_EQ(turn.take<core::RestoreEnded>().error->detail,
-            "the state has more than the 10 bytes that its description says");
+  const Error error = turn.take<core::RestoreEnded>().error.value();
+  EXPECT_EQ(error.detail, "the state has more than the 10 bytes that its description says");
+  EXPECT_EQ(error.outcome, Outcome::not_executed);
 }
 
+// Its syncs may take longer than the leader's lease.
+TEST_F(UserRestoreOfALeader, ClosesTheSnapshotOnTheLane) {
+  start(10);
+  restore.copy(order());
+  while (turn.inputs.empty() && scheduler.run_next()) {
+  }
+  EXPECT_EQ(turn.take<core::RestoreClosing>().id, id);
+  EXPECT_TRUE(snapshots->list()->empty());
+  restore.on_failed(id);
+  settle();
+  EXPECT_TRUE(snapshots->list()->empty());
+  EXPECT_TRUE(turn.take<core::RestoreEnded>().error.has_value());
+  EXPECT_FALSE(restore.busy());
+}
+
+TEST_F(UserRestoreOfALeader, StopsAServerThatIsDeposedDuringTheCloseAndHasNoOtherSnapshot) {
+  start(10);
+  depose_during_the_close();
+  settle();
+  EXPECT_TRUE(turn.failure.has_value());
+  EXPECT_TRUE(turn.inputs.empty());
+}
+
+TEST_F(UserRestoreOfALeader, RemovesTheSnapshotOfAServerThatIsDeposedDuringTheClose) {
+  start(10);
+  depose_during_the_close();
+  ASSERT_TRUE((*snapshots->create(*one_server().snapshot))->close());
+  settle();
+  EXPECT_TRUE(turn.take<core::RestoreEnded>().error.has_value());
+  EXPECT_EQ(snapshots->list()->front().last, one_server().snapshot->last);
+  EXPECT_EQ(journal.take(), "");
+  EXPECT_FALSE(restore.busy());
+}
+
+// A later start may find the snapshot, but the log would not fit it.
 TEST_F(UserRestoreOfALeader, StopsTheServerWhenTheSnapshotMayBeOnDisk) {
   snapshots->close_fails = refusal(Errc::io_error, "a sync has failed");
   snapshots->close_fails->outcome = Outcome::unknown;
   start(10);
-  restore.copy(order());
-  settle();
+  copy();
   EXPECT_TRUE(turn.failure.has_value());
   EXPECT_TRUE(turn.inputs.empty());
 }

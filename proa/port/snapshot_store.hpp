@@ -12,8 +12,7 @@
 
 namespace proa {
 
-/// A new snapshot. Blocking. Threads: the snapshot lane; for Raft::restore the loop calls
-/// close_and_keep_old.
+/// A new snapshot. Blocking. Threads: the snapshot lane.
 class SnapshotSink {
  public:
   virtual ~SnapshotSink() = default;  ///< cancels, unless closed or cancelled

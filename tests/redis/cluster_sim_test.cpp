@@ -237,11 +237,13 @@ TEST_F(RedisCluster, NoReadShowsABackupBeforeAMajorityHasIt) {
   // The leader answers for a follower that lags.
   cluster.runtime(follower())->block_lane_until(Lane::fsm, begun + 500ms);
   ASSERT_EQ(ask(leader(), {"SET", "k", std::string(599, 'x')}), kOk);
-  cluster.runtime(leader())->block_lane_until(Lane::snapshot, begun + 100ms);
+  cluster.runtime(leader())->block_lane_until(Lane::fsm, cluster.scheduler().now() + 15ms);
   for (const std::size_t server : {follower(), other_follower()})
     cluster.runtime(server)->block_lane_until(Lane::snapshot, begun + 1s);
   restore(std::move(backup));
-  ASSERT_TRUE(cluster.run_for(20ms));
+  ASSERT_TRUE(cluster.run_for(10ms));
+  cluster.runtime(leader())->block_lane_until(Lane::snapshot, begun + 100ms);  // for the close
+  ASSERT_TRUE(cluster.run_for(10ms));
   cluster.runtime(leader())->block_lane_until(Lane::fsm, begun + 200ms);
 
   std::vector<SimClient::Arguments> pipeline(10, {"LCS", "k", "k", "LEN"});
