@@ -8,7 +8,8 @@
 namespace proa::driver {
 namespace {
 
-constexpr std::uint64_t kBytesPerCheck = std::uint64_t{1} << 20;
+/// A check takes a lock and reads the clock.
+constexpr std::uint64_t kBytesPerCheck = 4096;
 
 /// What write_to gets. It keeps the first error.
 class WatchedSink final : public SnapshotSink {

@@ -12,7 +12,7 @@ namespace proa::driver {
 /// Writes the state to the sink and returns its bytes. The caller then closes the sink. After a
 /// cancel, an error or an exception of the sink this fails, whatever write_to returns: the log
 /// would otherwise be compacted without a snapshot. Asks `may_go_on` between writes, at most once
-/// for each MiB; its error counts as one of the sink. Blocking.
+/// for each 4 KiB; its error counts as one of the sink. Blocking.
 Result<std::uint64_t> write_snapshot(Fsm::Snapshot& state, SnapshotSink& sink,
                                      Fn<void()> after_first_write = {},
                                      Fn<Result<void>()> may_go_on = {});

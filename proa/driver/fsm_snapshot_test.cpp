@@ -82,6 +82,19 @@ TEST(WriteSnapshot, FailsAfterAnExceptionThatAStreamCatches) {
   }
 }
 
+TEST(WriteSnapshot, EndsASmallSnapshotThatMayNotGoOn) {
+  struct Pages final : Fsm::Snapshot {
+    Result<void> write_to(SnapshotSink& sink) override {
+      const std::string page(4096, 'x');
+      PROA_TRY(sink.write(view_of(page)));
+      return sink.write(view_of(page));
+    }
+  } state;
+  NotingSink sink;
+  const auto stop = []() -> Result<void> { return fail(Errc::shutdown, "it stops"); };
+  EXPECT_EQ(write_snapshot(state, sink, {}, stop).error().code, Errc::shutdown);
+}
+
 TEST(WriteSnapshot, FailsIfTheStateMachineCancels) {
   NotingSink sink;
   CarelessState state;
