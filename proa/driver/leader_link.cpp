@@ -34,7 +34,8 @@ Error forwarding_error(Error why, const std::optional<Server>& leader, Duration 
             .leader = leader,
             .detail = name +
                       " takes no requests of followers: it runs hashicorp/raft, or Proa without "
-                      "Config::forward_to_leader. Send the request to it directly (" +
+                      "Config::forward_to_leader, or without the Config::responses of this server. "
+                      "Send the request to it directly (" +
                       why.detail + ")"};
   }
   if (!may_be_taken_later(why)) return why;

@@ -113,6 +113,12 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
   PROA_TRY(driver::check_log(stores.stable, log));
   PROA_TRY(const std::optional<SnapshotMeta> snapshot,
            restore_newest(guarded, stores.snapshots, *config.logger, log.log));
+  if (!snapshot && log.log.entries.last == LogIndex{}) {
+    return refused(
+        Errc::invalid_config,
+        "refused to recover a cluster from a server with a term, but without an entry or "
+        "a snapshot; recover from another server");
+  }
   PROA_TRY(const std::optional<std::string> loss,
            driver::loss_since_stop(stores.stable, log, snapshot));
   if (loss) driver::log(*config.logger, LogLevel::warn, *loss + "; the recovery accepts that");

@@ -136,6 +136,12 @@ TEST_F(Recovery, IsRefusedWhereThereIsNothing) {
   EXPECT_EQ(done.error().code, Errc::invalid_config);
 }
 
+TEST_F(Recovery, IsRefusedWhereThereIsOnlyATerm) {
+  ASSERT_TRUE(driver::save(stores().stable, HardState{.term = {7}}));
+  EXPECT_EQ(recover_cluster(config(), fsm, stores(), alone()).error().code, Errc::invalid_config);
+  EXPECT_TRUE(stores().snapshots.list()->empty());
+}
+
 TEST_F(Recovery, FallsBackToAnOlderSnapshotIfTheNewestCannotBeRead) {
   store({{1}, {3}}, "old");
   store({{1}, {5}}, "corrupt");
