@@ -18,7 +18,8 @@ proa_library(runtime
           spdlog_logger.cpp system_error.cpp tcp.cpp tcp_dialing.cpp tcp_listener.cpp tcp_stream.cpp
           tcp_transport.cpp timer_heap.cpp tls_files.cpp turn.cpp vanished_peers.cpp watchdog.cpp
           ${tls}
-  TESTS   accept_test.cpp asio_runtime_test.cpp blocked_server_test.cpp host_names_test.cpp huge_pages_test.cpp lane_pool_test.cpp
+  TESTS   accept_test.cpp asio_runtime_test.cpp async_get_test.cpp
+          blocked_server_test.cpp host_names_test.cpp huge_pages_test.cpp lane_pool_test.cpp
           loop_takeover_test.cpp moved_name_test.cpp net_over_tcp_test.cpp open_test.cpp os_thread_test.cpp posix_file_system_test.cpp
           queued_logger_test.cpp socket_events_test.cpp spdlog_logger_test.cpp streams_test.cpp tcp_test.cpp three_servers_test.cpp timer_heap_test.cpp
           byte_pipe_threads_test.cpp foreign_snapshot_files_test.cpp post_queue_test.cpp removed_files_test.cpp

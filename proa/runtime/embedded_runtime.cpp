@@ -59,10 +59,11 @@ class EmbeddedRuntime final : public LoopRuntime {
   void check_loop_runs() override {
     const bool has_ended = loop_has_ended();
     if (has_run_ && !has_ended) return;  // a handler takes long
-    const std::string text =
-        std::string{"no thread runs the io_context "} + (has_ended ? "any more" : "yet") +
-        ", and a call waits for it: create and destroy nodes while another thread runs it, or "
-        "create them in one of its handlers";
+    const std::string text = std::string{"no thread runs the io_context "} +
+                             (has_ended ? "any more" : "yet") +
+                             ", and a call waits for it: create and destroy nodes and transports "
+                             "while another thread runs it, or "
+                             "create them in one of its handlers";
     context().logger->log_now(LogLevel::error, text);
     if (has_ended) assert_failed(text.c_str(), __FILE__, __LINE__);
   }

@@ -77,11 +77,11 @@ Result<std::vector<tcp::endpoint>> TcpListener::resolve(const HostPort& address)
                    "cannot listen on " + to_string(address) +
                        ": no name server answers for its host name; try again later");
   }
-  if (error || found.empty()) {
-    return refused(Errc::invalid_config,
+  if (error || found.empty()) {  // after a boot, name servers may learn it only later
+    return refused(Errc::io_error,
                    "cannot listen on " + to_string(address) +
                        ": the host name cannot be resolved: " + error.message() +
-                       "; write an address of this machine");
+                       "; write an address of this machine, or try again when the name is known");
   }
   std::set<tcp::endpoint> all;  // in which IPv4 comes first
   for (const auto& entry : found)
@@ -133,6 +133,10 @@ Result<void> TcpListener::bind(const HostPort& address) {
 
 Result<void> TcpListener::accept(Fn<void(std::unique_ptr<Stream>)> accepted) {
   PROA_ASSERT(!accepted_);
+  if (!ports_.empty() && ports_.front().bound.get() < 0) {
+    return refused(Errc::io_error,
+                   "this port has been closed; a new node needs a new transport or stream layer");
+  }
   accepted_ = std::move(accepted);
   for (Port& port : ports_) {
     if (!port.socket.open(runtime_->context().sockets, std::move(port.bound))) {

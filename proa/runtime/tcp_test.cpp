@@ -101,6 +101,22 @@ TEST_F(Tcp, ReportsAHostNameThatCannotBeResolved) {
   EXPECT_THAT(error.detail, HasSubstr(host + ":7000: its host name cannot be"));
 }
 
+// After invalid_config a service manager would not start the program again.
+TEST_F(Tcp, TakesAnUnknownHostNameOfItsOwnForAnErrorThatMayPass) {
+  const auto layer = tcp_stream_layer(runtime_, {.bind = std::string(64, 'x') + ":0"});
+  ASSERT_FALSE(layer);
+  EXPECT_EQ(layer.error().code, Errc::io_error);
+}
+
+TEST_F(Tcp, SaysThatAClosedPortTakesNoSecondNode) {
+  on_loop([this] {
+    const auto layer = tcp_stream_layer(runtime_, {}).value();
+    ASSERT_TRUE(layer->listen([](auto) {}));
+    layer->stop_listening();
+    EXPECT_THAT(layer->listen([](auto) {}).error().detail, HasSubstr("needs a new transport"));
+  });
+}
+
 TEST_F(Tcp, ACancelledDialRunsNoCallback) {
   bool called = false;
   std::promise<void> later;
