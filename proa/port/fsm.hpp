@@ -46,7 +46,7 @@ class Fsm {
     /// call of sink.write has returned. So with a single call this may copy and write the current
     /// state; with more calls, neither apply nor restore may change what this object refers to.
     virtual Result<void> write_to(SnapshotSink& sink) = 0;
-    /// True if neither apply nor restore changes what this object refers to. Then apply does not
+    /// True if no call of the Fsm changes what this object refers to. Then apply does not
     /// wait for write_to. Threads: the loop or the fsm lane, before write_to.
     virtual bool is_copy() const { return false; }
   };

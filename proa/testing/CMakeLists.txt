@@ -16,6 +16,7 @@ proa_library(testing
           harness/clients.hpp harness/detail/sim_machine.hpp harness/fault_phase.hpp
           harness/server_states.hpp harness/sim_cluster.hpp replay/child.hpp replay/journal.hpp
           replay/picture.hpp replay/play.hpp replay/readable.hpp replay/replay_options.hpp
+          replay/seed_on_crash.hpp
           replay/shrinker.hpp replay/svg_writer.hpp replay/tape_file.hpp replicas.hpp run.hpp
           sim/choices.hpp sim/disk_layout.hpp sim/link_cuts.hpp sim/power_cuts.hpp sim/scheduler.hpp
           sim/shared_content.hpp sim/sim_clock.hpp sim/sim_disk.hpp sim/sim_file.hpp
@@ -36,6 +37,7 @@ proa_library(testing
           harness/server_states.cpp harness/sim_cluster.cpp harness/sim_cluster_crashes.cpp
           harness/sim_cluster_surroundings.cpp replay/child.cpp replay/journal.cpp
           replay/picture.cpp replay/play.cpp replay/readable.cpp replay/replay_options.cpp
+          replay/seed_on_crash.cpp
           replay/shrinker.cpp replay/svg_writer.cpp replay/tape_file.cpp replicas.cpp run.cpp
           sim/choices.cpp sim/link_cuts.cpp sim/power_cuts.cpp sim/scheduler.cpp
           sim/shared_content.cpp sim/sim_disk.cpp sim/sim_file.cpp sim/sim_file_system.cpp
@@ -43,6 +45,7 @@ proa_library(testing
           sim/sim_streams.cpp sim/tape.cpp watched_fsm.cpp world.cpp
   TESTS   check/command_checker_test.cpp check/coverage_test.cpp check/invariants_snapshots_test.cpp
           check/invariants_test.cpp check/linearizability_test.cpp check/resources_test.cpp
+          cluster_reports_test.cpp cluster_snapshots_test.cpp
           cluster_test.cpp faults/disk_corruption_test.cpp faults/disk_faults_test.cpp
           faults/open_calls_test.cpp faults/wiped_servers_test.cpp faults/wrong_addresses_test.cpp
           replay/child_test.cpp replay/journal_test.cpp sim/link_cuts_test.cpp

@@ -19,7 +19,17 @@ using namespace std::chrono_literals;
 /// For the wanted number of commands: a second for each, and at least this.
 constexpr Duration kFaultPhaseExtra = 600s;
 
+/// The extensions of each command count for its limit, and the workload does not know of them.
+void make_room_for_attempts(Config& config) {
+  Config larger = config;
+  larger.local_id = {"any"};
+  if (!validate(larger)) return;
+  larger.command_bytes_max += extensions_of({}).size();
+  if (validate(larger)) config.command_bytes_max = larger.command_bytes_max;
+}
+
 World world_of(const ClusterOptions& options, std::uint64_t seed, TapeDeck* deck) {
+  PROA_ASSERT(options.servers > 0);
   Choices random{seed, deck, "world"};
   World world = draw_world(random);
   restrict_to(options.preset, world);
@@ -32,6 +42,7 @@ World world_of(const ClusterOptions& options, std::uint64_t seed, TapeDeck* deck
   world.cluster.servers = options.servers + spare;
   if (options.config) {
     world.cluster.config = *options.config;
+    make_room_for_attempts(world.cluster.config);
     world.orders.is_careful = !options.config->vote_before_configuration;
     world.faults.second_orders.is_careful = world.orders.is_careful;
   }
@@ -51,6 +62,8 @@ std::string result_of(const Check& check) {
     return check();
   } catch (const std::exception& thrown) {
     return std::string{"it threw: "} + thrown.what();
+  } catch (...) {
+    return "it threw something that is no std::exception";
   }
 }
 
@@ -195,7 +208,8 @@ class Cluster::Inner {
             .opened = [this,
                        server] { return machinery().invariants().shadow(server).opened.index; },
             .violated = violated(),
-            .keeps_batches = server == seed_ % (2 * options_.servers)});
+            .keeps_batches = server == seed_ % (2 * options_.servers),
+            .holds_snapshots = server == (seed_ + 1) % (2 * options_.servers)});
   }
 
   FaultPhase fault_phase() const {

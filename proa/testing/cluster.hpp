@@ -116,7 +116,9 @@ class Cluster {
   LogIndex applied(std::size_t server) const;  ///< last command in its state machine
   ClusterFacts facts() const;
 
-  /// The simulated cluster, for scenarios of your own (harness/sim_cluster.hpp).
+  /// The simulated cluster (harness/sim_cluster.hpp). Before run(), plan faults of your own with
+  /// its scheduler. run() bootstraps it, restarts crashed servers and needs its hooks. Its state
+  /// machines wrap yours, and the extensions of its commands are the simulator's.
   SimCluster& machinery();
 
  private:
@@ -143,7 +145,7 @@ std::string to_string(const Exploration& exploration);
 ///     PROA_SEED=17      runs only this seed, and prints its events to standard error
 ///     PROA_SHRINK=300   makes a finding smaller with up to 300 attempts, and writes `proa-17.tape`
 ///     PROA_TAPE=FILE    plays this tape, and prints its events
-///     PROA_TRACE=1      prints every message too
+///     PROA_TRACE=1      with PROA_SEED or PROA_TAPE, prints every message too
 Exploration explore(const ClusterOptions& options, Seeds seeds,
                     const std::function<std::unique_ptr<Workload>()>& make_workload);
 

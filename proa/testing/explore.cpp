@@ -1,32 +1,13 @@
 #include <cstdio>
 #include <utility>
 
-#include "proa/base/assert.hpp"
 #include "proa/testing/cluster.hpp"
 #include "proa/testing/replay/play.hpp"
 #include "proa/testing/replay/replay_options.hpp"
+#include "proa/testing/replay/seed_on_crash.hpp"
 
 namespace proa::testing {
 namespace {
-
-std::uint64_t running_seed = 0;  // for the assert hook, which gets no arguments of ours
-
-void say_replay_command(const char* condition, const char* file, int line) {
-  std::fprintf(stderr, "assertion failed: %s (%s:%d)\n  replay: %s\n", condition, file, line,
-               replay_command(running_seed).c_str());
-}
-
-/// Prints the replay command when an assertion fails, and when a state machine throws.
-class HookedAsserts {
- public:
-  HookedAsserts() : before_(set_assert_hook(&say_replay_command)) {}
-  ~HookedAsserts() { set_assert_hook(before_); }
-  HookedAsserts(const HookedAsserts&) = delete;
-  HookedAsserts& operator=(const HookedAsserts&) = delete;
-
- private:
-  AssertHook before_;
-};
 
 void add(const ClusterFacts& facts, ClusterFacts& into) {
   into.events += facts.events;
@@ -65,7 +46,7 @@ class Explorer {
 
  private:
   void run_seed(std::uint64_t seed, Playback playback, bool is_told) {
-    running_seed = seed;
+    const SeedOnCrash on_crash{seed};
     ClusterOptions options = options_;
     if (is_told) options.tell = &say;
     const std::unique_ptr<Workload> workload = make_workload_();
@@ -151,7 +132,7 @@ std::string to_string(const Exploration& exploration) {
       std::to_string(facts.crashes) + " crashes, " + std::to_string(facts.snapshots) +
       " snapshots taken and " + std::to_string(facts.restores) + " restored, " +
       std::to_string(facts.states_compared) + " states compared\n";
-  if (facts.states_compared == 0) {
+  if (facts.states_compared == 0 && !exploration.finding) {
     text +=
         "no two states were compared: see Workload::state_of, and check that there were enough "
         "commands; ";
@@ -164,7 +145,6 @@ Exploration explore(const ClusterOptions& options, Seeds seeds,
   if (options.servers == 0) {
     return {.finding = Finding{.what = "ClusterOptions::servers is 0; a cluster needs at least 1"}};
   }
-  const HookedAsserts hooked;
   return Explorer{options, make_workload}.run(seeds);
 }
 

@@ -67,7 +67,7 @@ void Replicas::check(LogIndex after, const std::string& state, const std::string
   const std::string entry = configurations_.contains(after) ? "configuration" : "command";
   std::string text = "replicas differ: after the " + entry + " at " + to_string(after) + "\n  " +
                      who + ", has another state than\n  " + known.who + "; ";
-  text += known.state.empty() ? "the states are too large to show" : difference(state, known.state);
+  text += known.state ? difference(state, *known.state) : "the states are too large to show";
   if (agreed < after) {
     text += "\n  commands since the state of the first one was last equal:" +
             commands_.list(agreed, after);
@@ -93,6 +93,21 @@ void Replicas::compare_snapshot(std::size_t server, LogIndex after, ByteView sna
     return check_replaces(*fresh, next(after));
   }
   earliest_ = Snapshot{.after = after, .bytes = std::string{text_of(snapshot)}};
+}
+
+void Replicas::compare_copy(const Copies& copies, const std::string& function) {
+  const auto state_in = [&](const std::string& snapshot) -> std::optional<std::string> {
+    const std::shared_ptr<Fsm> fresh = workload_.make_fsm();
+    const auto restored = restore_from(*fresh, view_of(snapshot), copies.last);
+    return restored ? state_of(*fresh) : "cannot be restored: " + to_string(restored.error());
+  };
+  const std::optional<std::string> before = state_in(copies.before);
+  const std::optional<std::string> after = state_in(copies.after);
+  if (!before || !after || *before == *after) return;
+  violated_("snapshots: Snapshot::is_copy is true, but Fsm::" + function +
+            " has changed a snapshot up to " + to_string(copies.last) +
+            "\n  written after that call, it holds another state than\n  before; " +
+            difference(*after, *before));
 }
 
 /// If the restore of a damaged snapshot succeeds, a server sees the damage itself and puts the
@@ -135,8 +150,8 @@ void Replicas::remember(LogIndex after, std::string state, std::string who) {
   known_.emplace(after, std::move(known));
   auto at = known_.upper_bound(forgotten_up_to_);
   for (; bytes_kept_ > kBytesToKeep && at != known_.end(); ++at) {
-    bytes_kept_ -= at->second.state.size();
-    at->second.state = {};
+    bytes_kept_ -= at->second.state.value_or("").size();
+    at->second.state.reset();
     forgotten_up_to_ = at->first;
   }
 }

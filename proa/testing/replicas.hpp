@@ -31,6 +31,14 @@ class Replicas {
   /// Restores a snapshot into a new state machine, and compares that one. Then that one restores
   /// the earliest snapshot of the run, which must replace its state.
   void compare_snapshot(std::size_t server, LogIndex after, ByteView snapshot);
+  /// Two snapshots of one state, written before and after a call of `function`.
+  struct Copies {
+    LogIndex last = {};
+    std::string before = {};
+    std::string after = {};
+  };
+  /// They must restore the same state; their bytes may differ.
+  void compare_copy(const Copies& copies, const std::string& function);
 
   /// A state may also depend on the configurations.
   void note_configuration(LogIndex index) { configurations_.insert(index); }
@@ -49,7 +57,7 @@ class Replicas {
   /// The first known state after an entry.
   struct Known {
     std::uint64_t hash = 0;
-    std::string state = {};  ///< empty: removed to save memory
+    std::optional<std::string> state = {};  ///< absent: removed to save memory
     std::string who = {};
   };
 

@@ -180,7 +180,8 @@ Duration Run::settle_time() const {
   const Config& config = world_.cluster.config;
   const Duration wait = std::min<Duration>(config.leader_wait, 1h);  // it may be Duration::max()
   const Duration forwarding = config.forward_to_leader ? wait : Duration{};
-  return config.election_timeout * kElectionTimeoutsToSettle + forwarding +
+  const Duration idle_append = 2 * std::min<Duration>(config.commit_timeout, 1h);
+  return config.election_timeout * kElectionTimeoutsToSettle + forwarding + idle_append +
          world_.cluster.request_limit + world_.load.patience + 10s;
 }
 

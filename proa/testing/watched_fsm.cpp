@@ -30,20 +30,31 @@ class TeeSink final : public SnapshotSink {
  public:
   explicit TeeSink(SnapshotSink& inner) : inner_(inner) {}
   Result<void> write(ByteView bytes) override {
-    text_ += text_of(bytes);
+    (void)copy_.write(bytes);  // cannot fail
     ++writes_;
-    return inner_.write(bytes);
+    Result<void> written = inner_.write(bytes);
+    has_failed_ = has_failed_ || !written;
+    return written;
   }
-  Result<void> close() override { return inner_.close(); }
-  Result<void> cancel() override { return inner_.cancel(); }
+  Result<void> close() override {
+    (void)copy_.close();
+    return inner_.close();
+  }
+  Result<void> cancel() override {
+    (void)copy_.cancel();
+    return inner_.cancel();
+  }
   const std::string& id() const override { return inner_.id(); }
-  const std::string& text() const { return text_; }
+  const std::string& text() const { return copy_.text(); }
   std::size_t writes() const { return writes_; }
+  /// A server then discards the snapshot, whatever write_to returns.
+  bool has_failed() const { return has_failed_ || copy_.is_cancelled(); }
 
  private:
   SnapshotSink& inner_;
-  std::string text_;
+  MemorySink copy_;
   std::size_t writes_ = 0;
+  bool has_failed_ = false;
 };
 
 /// Remembers whether the source failed.
@@ -79,18 +90,19 @@ SharedBytes extensions_of(AttemptId attempt) {
 class WatchedFsm::WatchedSnapshot final : public Fsm::Snapshot {
  public:
   WatchedSnapshot(std::unique_ptr<Snapshot> inner, Replicas& replicas, std::size_t server,
-                  LogIndex after, bool has_pieces)
+                  LogIndex after, bool has_pieces, std::shared_ptr<int> view)
       : inner_(std::move(inner)),
         replicas_(replicas),
         server_(server),
         after_(after),
-        has_pieces_(has_pieces) {}
+        has_pieces_(has_pieces),
+        view_(std::move(view)) {}
 
   Result<void> write_to(SnapshotSink& sink) override {
     TeeSink tee{sink};
     PROA_TRY(inner_->write_to(tee));
     if (tee.writes() > 1) replicas_.note_snapshot_in_pieces();
-    replicas_.compare_snapshot(server_, after_, view_of(tee.text()));
+    if (!tee.has_failed()) replicas_.compare_snapshot(server_, after_, view_of(tee.text()));
     return {};
   }
   /// On a real server, commands are applied between the pieces. Here write_to runs at one moment,
@@ -103,11 +115,30 @@ class WatchedFsm::WatchedSnapshot final : public Fsm::Snapshot {
   std::size_t server_;
   LogIndex after_;
   bool has_pieces_;
+  std::shared_ptr<int> view_;  ///< see views_
 };
 
 std::string WatchedFsm::history() const {
-  if (restored_ == LogIndex{}) return "applied every command";
-  return "restored a snapshot up to " + to_string(restored_) + " and applied the commands since";
+  const std::string how = watch_.keeps_batches ? " in whole batches" : "";
+  if (restored_ == LogIndex{}) return "applied every command" + how;
+  return "restored a snapshot up to " + to_string(restored_) + " and applied the commands since" +
+         how;
+}
+
+/// Few calls would fall between the begin and the writing of the snapshots that Raft takes. And a
+/// state that is copied on write shows a mistake only in the first call after a snapshot.
+void WatchedFsm::beside_snapshot(const char* function, const std::function<void()>& call) {
+  if (changed_ == LogIndex{} || has_open_view()) return call();
+  std::optional<std::string> before;
+  if (const auto first = inner_->snapshot(); first && *first != nullptr && (*first)->is_copy())
+    before = bytes_in(**first);
+  if (!before) return call();
+  const auto held = inner_->snapshot();
+  const bool is_copy = held && *held != nullptr && (*held)->is_copy();
+  call();
+  const std::optional<std::string> after = is_copy ? bytes_in(**held) : std::nullopt;
+  if (after && after != before)
+    watch_.replicas.compare_copy({.last = changed_, .before = *before, .after = *after}, function);
 }
 
 void WatchedFsm::apply(std::span<const Committed> batch, Responses& responses) {
@@ -130,12 +161,15 @@ void WatchedFsm::apply_some(std::span<const Committed> batch, Responses& respons
     entry.extensions = {};
   }
   ShiftedResponses shifted{responses, offset};
-  inner_->apply(bare, shifted);
+  const auto call = [&] { inner_->apply(bare, shifted); };
+  const bool holds = watch_.holds_snapshots && watch_.replicas.is_checkpoint(changed_);
+  holds ? beside_snapshot("apply", call) : call();
   changed_ = last_ = batch.back().index;
 }
 
 void WatchedFsm::configuration_committed(LogIndex index, const Configuration& configuration) {
-  inner_->configuration_committed(index, configuration);
+  beside_snapshot("configuration_committed",
+                  [&] { inner_->configuration_committed(index, configuration); });
   watch_.replicas.note_configuration(index);
   changed_ = std::max(changed_, index);
 }
@@ -149,13 +183,15 @@ Result<std::unique_ptr<Fsm::Snapshot>> WatchedFsm::snapshot() {
     watch_.violated("snapshots: Fsm::snapshot returned a null pointer");
     return inner;
   }
+  std::shared_ptr<int> view = inner->is_copy() ? nullptr : views_;
   return std::make_unique<WatchedSnapshot>(std::move(inner), watch_.replicas, watch_.server,
-                                           changed_, has_pieces);
+                                           changed_, has_pieces, std::move(view));
 }
 
 Result<void> WatchedFsm::restore(ByteSource& source, LogIndex last) {
   WatchedSource watched{source};
-  auto done = inner_->restore(watched, last);
+  Result<void> done;
+  beside_snapshot("restore", [&] { done = inner_->restore(watched, last); });
   if (!done) {
     if (!watched.has_failed()) {
       watch_.violated("a state machine cannot restore its own snapshot: " +
@@ -168,7 +204,20 @@ Result<void> WatchedFsm::restore(ByteSource& source, LogIndex last) {
   restored_ = last_;
   changed_ = watch_.replicas.last_change_up_to(last);
   compare("restored a snapshot");
+  check_after_restore(last);
   return {};
+}
+
+/// A state machine may keep something of its old state for its snapshots or for its start.
+void WatchedFsm::check_after_restore(LogIndex last) {
+  const LogIndex durable = inner_->durable_index();
+  if (durable != LogIndex{} && (durable < last_ || last < durable)) {
+    watch_.violated("durable index: it is " + to_string(durable) + " after Fsm::restore of a " +
+                    "snapshot up to " + to_string(last) + "; restore must set it to `last`");
+  }
+  if (has_open_view()) return;
+  if (const std::optional<std::string> bytes = snapshot_of(*inner_))
+    watch_.replicas.compare_snapshot(watch_.server, changed_, view_of(*bytes));
 }
 
 }  // namespace proa::testing

@@ -21,7 +21,8 @@ class WatchedFsm final : public Fsm {
     Replicas& replicas;
     std::function<LogIndex()> opened;  ///< last index of the snapshot that was opened last
     std::function<void(std::string)> violated;
-    bool keeps_batches = false;  ///< a batch is not cut at the checkpoints
+    bool keeps_batches = false;    ///< a batch is not cut at the checkpoints
+    bool holds_snapshots = false;  ///< also during calls of apply; see beside_snapshot
   };
   WatchedFsm(std::shared_ptr<Fsm> inner, Watch watch)
       : inner_(std::move(inner)), watch_(std::move(watch)), last_(inner_->durable_index()) {}
@@ -46,6 +47,9 @@ class WatchedFsm final : public Fsm {
 
   void apply_some(std::span<const Committed> batch, Responses& responses, std::size_t offset);
   std::string history() const;
+  void beside_snapshot(const char* function, const std::function<void()>& call);
+  bool has_open_view() const { return views_.use_count() > 1; }
+  void check_after_restore(LogIndex last);
 
   std::shared_ptr<Fsm> inner_;
   Watch watch_;
@@ -53,6 +57,8 @@ class WatchedFsm final : public Fsm {
   LogIndex changed_ = last_;  ///< the last command or configuration
   LogIndex restored_ = {};    ///< last index of the restored snapshot
   std::uint64_t restores_ = 0;
+  /// Shared by the snapshots that are no copies. A state machine may allow one at a time.
+  std::shared_ptr<int> views_ = std::make_shared<int>();
 };
 
 /// Encodes the attempt for the extensions of its command.

@@ -54,7 +54,7 @@ void CommandChecker::applied(AttemptId attempt, LogIndex index) {
   // entries.
   if (after != commands_.begin() && std::prev(after)->index == index) return;
   commands_.insert(after, {.index = index, .attempt = attempt});
-  if (attempt.value == 0) return;
+  if (attempt.value == 0 || attempt.value >= attempts_.size()) return;  // not of these clients
   Attempt& found = attempts_[attempt.value];
   if (found.applied_at != LogIndex{}) {
     violated_("applied twice: " + describe_(attempt) + " at " + to_string(found.applied_at) +

@@ -26,12 +26,15 @@ class MemorySource final : public ByteSource {
 
 }  // namespace
 
+std::optional<std::string> bytes_in(Fsm::Snapshot& snapshot) {
+  MemorySink sink;
+  if (!snapshot.write_to(sink) || sink.is_cancelled()) return std::nullopt;
+  return sink.text();
+}
+
 std::optional<std::string> snapshot_of(Fsm& fsm) {
   const auto snapshot = fsm.snapshot();
-  if (!snapshot || *snapshot == nullptr) return std::nullopt;
-  MemorySink sink;
-  if (!(*snapshot)->write_to(sink)) return std::nullopt;
-  return sink.text();
+  return snapshot && *snapshot != nullptr ? bytes_in(**snapshot) : std::nullopt;
 }
 
 Result<void> restore_from(Fsm& fsm, ByteView snapshot, LogIndex last) {

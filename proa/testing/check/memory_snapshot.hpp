@@ -14,16 +14,27 @@ class MemorySink final : public SnapshotSink {
     text_ += text_of(bytes);
     return {};
   }
-  Result<void> close() override { return {}; }
-  Result<void> cancel() override { return {}; }
+  Result<void> close() override {
+    is_closed_ = true;
+    return {};
+  }
+  Result<void> cancel() override {
+    is_cancelled_ = !is_closed_;
+    return {};
+  }
   const std::string& id() const override { return id_; }
   const std::string& text() const { return text_; }
+  bool is_cancelled() const { return is_cancelled_; }
 
  private:
   std::string id_ = "in memory";
   std::string text_;
+  bool is_closed_ = false;
+  bool is_cancelled_ = false;
 };
 
+/// Empty if the snapshot fails or is cancelled.
+std::optional<std::string> bytes_in(Fsm::Snapshot& snapshot);
 /// Empty if the state machine cannot take a snapshot.
 std::optional<std::string> snapshot_of(Fsm& fsm);
 Result<void> restore_from(Fsm& fsm, ByteView snapshot, LogIndex last = {});

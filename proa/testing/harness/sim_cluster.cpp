@@ -297,6 +297,7 @@ void SimCluster::launch(std::size_t server, std::optional<std::uint64_t> crash_a
   Config config = options_.config;
   config.local_id = servers_[server].id;
   if (options_.adjust_config) options_.adjust_config(server, config);
+  machine.config = config;
   invariants_->set_apply_before_sync(server, config.apply_before_sync);
   const std::uint64_t lost_before = invariants_->counters().writes_lost;
   CoreProbe::Hooks hooks{
@@ -404,7 +405,7 @@ void SimCluster::check_limits(std::size_t server, const driver::ResourceUse& hel
                                                    ? std::optional{options_.window_requests}
                                                    : std::nullopt,
                             .snapshots_retained = FileSnapshotOptions{}.retain};
-  if (const auto beyond = beyond_limits(held, options_.config, basis)) {
+  if (const auto beyond = beyond_limits(held, machine.config, basis)) {
     invariants_->violated("bounded resources: " + servers_[server].id.value + " holds " + *beyond);
   }
   if (held.open_rounds > 1) {

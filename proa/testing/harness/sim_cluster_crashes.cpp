@@ -21,7 +21,11 @@ void SimCluster::crash(std::size_t server, Crash kind) {
   Machine& machine = *machines_[server];
   if (machine.process == nullptr) return;
   machine.crash_kind = kind;
-  end_process(server);
+  SimRuntime& runtime = *machine.process->runtime;
+  if (!runtime.on_loop()) return end_process(server);
+  // A callback of this process runs, so it is destroyed after the event.
+  if (!runtime.ended()) crashed_.push_back(server);
+  runtime.kill();
 }
 
 void SimCluster::crash_after(std::size_t server, std::uint64_t operations, Crash kind) {

@@ -26,6 +26,7 @@ struct SimCluster::Machine {
   bool has_cut_links = false;
   bool write_was_torn = false;        ///< a power cut left part of a log write on the medium
   Crash crash_kind = Crash::process;  ///< of the planned crash
+  Config config = {};                 ///< of its newest process
   DiskLimits limits = {};
   std::uint64_t limit_checks = 0;
 };
