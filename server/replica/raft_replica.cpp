@@ -11,20 +11,8 @@ namespace proa::server {
 namespace {
 
 constexpr Duration kAddressLimit = std::chrono::seconds{3};
-constexpr Duration kAddressCheckPause = std::chrono::seconds{1};
+constexpr Duration kCheckPause = std::chrono::seconds{1};
 constexpr Duration kCatchUpLimit = std::chrono::seconds{1};
-
-Result<kv::Reply> reply_of(Result<Applied> applied) {
-  if (!applied) {
-    Error why = std::move(applied).error();
-    // A leader that takes no requests of followers. Clients cannot reach it from here.
-    if (why.code == Errc::unsupported_by_leader && why.leader) why.code = Errc::peer_unreachable;
-    return fail(std::move(why));
-  }
-  auto* const reply = std::any_cast<kv::Reply>(&applied->response);
-  PROA_ASSERT(reply != nullptr);
-  return std::move(*reply);
-}
 
 }  // namespace
 
@@ -71,7 +59,7 @@ void RaftReplica::start() {
   leader_.emplace(parts_.runtime, parts_.calls);
   expirer_ = std::make_shared<Expirer>(parts_.runtime, raft(), parts_.store);
   on_raft_event();
-  check_client_address_later();
+  check_later();
 }
 
 void RaftReplica::on_raft_event() {
@@ -107,14 +95,15 @@ void RaftReplica::on_client_address(const Result<SharedBytes>& answer) {
   if (reader.finish("the leader's client address")) leader_client_address_ = std::move(text);
 }
 
-/// Repeats a call that has failed.
-void RaftReplica::check_client_address_later() {
+/// Repeats a call that has failed, and ends writes that wait in vain.
+void RaftReplica::check_later() {
   Runtime& runtime = *parts_.runtime;
-  runtime.start_timer(runtime.now() + kAddressCheckPause, [weak = weak_from_this()] {
+  runtime.start_timer(runtime.now() + kCheckPause, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;
     if (self->client_address_term_ == Term{}) self->request_client_address(self->status_.term);
-    self->check_client_address_later();
+    self->check_open_writes();
+    self->check_later();
   });
 }
 
@@ -209,23 +198,24 @@ ReplyDone RaftReplica::after_catching_up(ReplyDone done) {
 }
 
 void RaftReplica::write(std::vector<Write> batch) {
-  if (!may_wait()) {
+  if (open_writes_.is_stalled()) check_open_writes();
+  if (!may_wait() || open_writes_.is_stalled()) {
+    const Error why = may_wait() ? OpenWrites::refusal() : not_leader();
     return parts_.runtime->loop().post(
-        [batch = std::move(batch), why = not_leader()]() mutable { fail_all(batch, why); });
+        [batch = std::move(batch), why]() mutable { fail_all(batch, why); });
   }
   std::vector<CommandWithExtensions> commands;
   commands.reserve(batch.size());
   for (Write& one : batch) {
     if (!leads()) forwarded_writes_ += one.requests;
-    commands.push_back({.command = std::move(one.command), .client = one.client});
+    commands.push_back({.command = one.command, .client = one.client});
     if (one.catches_up) one.done = after_catching_up(std::move(one.done));
   }
-  std::vector<Future<Applied>> futures = raft().apply_all(std::move(commands));
-  for (std::size_t i = 0; i < batch.size(); ++i) {
-    std::move(futures[i]).then([done = std::move(batch[i].done)](Result<Applied> applied) mutable {
-      done(reply_of(std::move(applied)));
-    });
-  }
+  open_writes_.add(std::move(batch), raft().apply_all(std::move(commands)));
+}
+
+void RaftReplica::check_open_writes() {
+  open_writes_.check(parts_.runtime->now(), raft().status());
 }
 
 // ---- Calls of followers ----

@@ -12,6 +12,7 @@
 #include "server/replica/expirer.hpp"
 #include "server/replica/forwarded_messages.hpp"
 #include "server/replica/large_answers.hpp"
+#include "server/replica/open_writes.hpp"
 #include "server/replica/read_index_batcher.hpp"
 #include "server/replica/replica.hpp"
 #include "server/replica/store_answers.hpp"
@@ -75,7 +76,8 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void on_raft_event();
   void request_client_address(Term term);
   void on_client_address(const Result<SharedBytes>& answer);
-  void check_client_address_later();
+  void check_later();
+  void check_open_writes();
   void catch_up(Fn<void()> then);
   ReplyDone after_catching_up(ReplyDone done);
 
@@ -104,6 +106,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::shared_ptr<StoreReads> store_reads_ = {};
   std::shared_ptr<const std::size_t> forwarded_bytes_ = {};
   std::shared_ptr<Expirer> expirer_ = {};
+  OpenWrites open_writes_ = {};
   LargeAnswers large_answers_ = {};
   Instant next_announcement_ = {};
   std::uint64_t expiries_ = 0;  ///< that reads needed

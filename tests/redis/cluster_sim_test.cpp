@@ -130,6 +130,19 @@ TEST_F(RedisCluster, AFollowerPassesAnEmptyReadToRaftTwiceASecondWhileClientsRea
   EXPECT_EQ(queries.lane_tasks - before, 3U);
 }
 
+TEST_F(RedisCluster, ALeaderEndsWritesThatNoFollowerStoresAndServesReads) {
+  ASSERT_EQ(ask(leader(), {"SET", "k", "1"}), kOk);
+  const std::size_t first = leader();
+  for (const std::size_t server : {follower(), other_follower()})
+    cluster.runtime(server)->block_lane_until(Lane::log, cluster.scheduler().now() + 60s);
+  EXPECT_THAT(ask(first, {"INCR", "k"}).value().text, ::testing::StartsWith("TIMEOUT"));
+  ASSERT_TRUE(cluster.run_for(30s));
+  EXPECT_THAT(ask(first, {"INCR", "k"}).value().text, ::testing::StartsWith("CLUSTERDOWN not"));
+  EXPECT_EQ(ask(first, {"GET", "k"}), bulk("1"));
+  ASSERT_TRUE(cluster.run_for(30s));
+  EXPECT_EQ(ask(first, {"INCR", "k"}).value().text, "3");
+}
+
 TEST_F(RedisCluster, AFollowerReturnsTheErrorsOfTheStore) {
   EXPECT_EQ(ask(follower(), {"SET", "k", "v"}), kOk);
   EXPECT_EQ(ask(follower(), {"INCR", "k"}),
