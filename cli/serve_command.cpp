@@ -32,11 +32,34 @@ void end_at_the_latest_after(Duration limit) {
   ::alarm(static_cast<unsigned>(limit / std::chrono::seconds{1}) + kGraceSeconds);
 }
 
-/// False if a line would wait for the reader of a full pipe.
-bool output_has_room() {
+/// Drops the line if it would wait for the reader of a full pipe.
+void line_if_room(const std::string& text) {
   pollfd output{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
-  return ::poll(&output, 1, 0) != 0;
+  if (::poll(&output, 1, 0) != 0) line(text);
 }
+
+/// While it lives, SIGTERM and SIGINT end the program at once: a start may restore a snapshot for
+/// minutes. The server has not said "ready" yet, and its files bear a stop at any point. Process 1
+/// of a container gets no signal without a handler.
+class EndAtOnce {
+ public:
+  EndAtOnce() {
+    struct sigaction end = {};
+    end.sa_handler = [](int) { ::_exit(static_cast<int>(Exit::ok)); };
+    ::sigaction(SIGTERM, &end, &terminate_);
+    ::sigaction(SIGINT, &end, &interrupt_);
+  }
+  ~EndAtOnce() {
+    ::sigaction(SIGTERM, &terminate_, nullptr);
+    ::sigaction(SIGINT, &interrupt_, nullptr);
+  }
+  EndAtOnce(const EndAtOnce&) = delete;
+  EndAtOnce& operator=(const EndAtOnce&) = delete;
+
+ private:
+  struct sigaction terminate_ = {};
+  struct sigaction interrupt_ = {};
+};
 
 /// An older copy of the data lacks acknowledged writes and votes. So the advice for damaged or
 /// missing files is never to bring them back.
@@ -74,7 +97,7 @@ class ServeCommand {
   }
 
  private:
-  /// Until then end_at_once_on_a_signal applies: a start may restore a snapshot for minutes.
+  /// Until then EndAtOnce applies.
   void catch_stop_signals() {
     signals_.add(SIGTERM);
     signals_.add(SIGINT);
@@ -88,11 +111,14 @@ class ServeCommand {
     });
   }
 
+  /// The file may hang, and this thread must still stop the server.
   void reopen_log() {
-    const auto reopened = logger_.reopen();
-    logger_.log(reopened ? LogLevel::info : LogLevel::error,
-                reopened ? "SIGHUP: the log goes on here"
-                         : "SIGHUP: the log goes on in the old file: " + reopened.error().detail);
+    process_.run_aside([&logger = logger_] {
+      const auto reopened = logger.reopen();
+      logger.log(reopened ? LogLevel::info : LogLevel::error,
+                 reopened ? "SIGHUP: the log goes on here"
+                          : "SIGHUP: the log goes on in the old file: " + reopened.error().detail);
+    });
   }
 
   void on_bootstrap(const Result<server::BootstrapResult>& result) {
@@ -101,13 +127,17 @@ class ServeCommand {
     start_raft();
   }
 
-  void start_raft() {
-    const auto started = process_.run([this, context = context_](Error why) {
+  Result<void> run_process() {
+    const EndAtOnce on_a_signal;  // also after a bootstrap, which catches the signals
+    return process_.run([this, context = context_](Error why) {
       post(*context, [this, why = std::move(why)] { on_failure(why); });
     });
-    if (!started) return end(report_stop(started.error()));
+  }
+
+  void start_raft() {
+    if (const auto started = run_process(); !started) return end(report_stop(started.error()));
     catch_stop_signals();
-    line("ready");
+    line_if_room("ready");
     // `systemctl restart` returns then, and the operator may stop the next server.
     process_.when_caught_up([this, context = context_] {
       post(*context, [this] {
@@ -123,25 +153,24 @@ class ServeCommand {
 
   void on_failure(const Error& why) {
     if (is_stopping_) return;
-    end_at_the_latest_after(settings_.stop_limit);
+    stop();  // first, since the report may wait for the reader of a full pipe
     if (why.code == Errc::invalid_config) {  // after this code systemd does not start it again
       exit_ = report(why, Exit::usage);
-      return stop();
+      return;
     }
     exit_ = why.code == Errc::corrupt ? report_stop(why) : report(why, Exit::failed);
     hint("this server stops; start it again when the cause is repaired");
-    stop();
   }
 
   void on_signal() {
     if (is_stopping_) return;
-    end_at_the_latest_after(settings_.stop_limit);
-    if (output_has_room()) line("stopping");
     stop();
+    line_if_room("stopping");
   }
 
   void stop() {
     is_stopping_ = true;
+    end_at_the_latest_after(settings_.stop_limit);
     tell("STOPPING=1");
     limit_.expires_after(settings_.stop_limit);
     limit_.async_wait([this](const boost::system::error_code& error) {
@@ -200,7 +229,7 @@ Exit serve(const server::Settings& settings) {
     (*logger)->log(LogLevel::warn, warning);
   auto process = server::ServerProcess::open(settings, *logger);
   if (!process) return report_stop(process.error());
-  line((*process)->banner());
+  line_if_room((*process)->banner());
   const Exit exit = ServeCommand{settings, **process, **logger}.run();
   // The program ends. Freeing the keys would take most of a second for each million.
   [[maybe_unused]] static const auto* volatile never_freed = new auto((*process)->store());
@@ -216,19 +245,12 @@ server::Values environment() {
   return values;
 }
 
-/// For the time until ServeCommand handles signals. The server has not said "ready" yet, and its
-/// files bear a stop at any point. Process 1 of a container gets no signal without a handler.
-void end_at_once_on_a_signal() {
+Exit serve_with(const server::Values& flags, const std::string& file) {
+  const EndAtOnce on_a_signal;  // these two until ServeCommand handles the signals
   std::signal(SIGHUP, SIG_IGN);
-  for (const int number : {SIGTERM, SIGINT})
-    std::signal(number, [](int) { ::_exit(static_cast<int>(Exit::ok)); });
   sigset_t none = {};  // the parent may have passed on blocked signals
   ::sigemptyset(&none);
   ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
-}
-
-Exit serve_with(const server::Values& flags, const std::string& file) {
-  end_at_once_on_a_signal();
   server::Values in_file;
   if (!file.empty()) {
     auto read = server::read_settings_file(file);

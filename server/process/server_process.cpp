@@ -24,6 +24,7 @@ constexpr std::size_t kRefusedMax = 32;
 constexpr std::size_t kAcceptsPerTurnMax = 256;  ///< of clients
 /// More than all of these: a long log needs one file for each segment.
 constexpr rlim_t kFilesWanted = 65'536;
+constexpr std::size_t kFilesMin = 256;  ///< half of them are for clients
 constexpr Duration kCatchUpLimit = std::chrono::minutes{10};
 constexpr Duration kDataCheckPause = std::chrono::seconds{2};
 constexpr std::chrono::seconds kClockBehindMax{10};
@@ -90,6 +91,12 @@ ServerProcess::~ServerProcess() {
 Result<void> ServerProcess::open_ports() {
   PROA_TRY(runtime_, make_runtime({.logger = logger_}));
   clients_max_ = clients_max();
+  if (clients_max_ < kFilesMin / 2) {
+    logger_->log(LogLevel::warn,
+                 "this process may open fewer than " + std::to_string(kFilesMin) +
+                     " files, so many connections can leave none for the log, which stops the "
+                     "server; raise the limit with ulimit -n or LimitNOFILE");
+  }
   const ListedServer* const self = settings_.self();
   const std::string& bind =
       settings_.peer_listen.empty() ? self->address.value : settings_.peer_listen;
@@ -392,7 +399,9 @@ void ServerProcess::stop(Duration clients_limit, Fn<void()> stopped) {
   on_loop(*runtime_, [&] {
     stopped_ = std::move(stopped);
     stop_timer_ = runtime_->start_timer(runtime_->now() + clients_limit, [this] {
-      logger_->log(LogLevel::warn, "some clients do not read their answers; stopping without them");
+      logger_->log(LogLevel::warn,
+                   "stopping without some clients: they do not read their answers, or their "
+                   "commands have not ended");
       stop_raft();
     });
   });
@@ -407,6 +416,13 @@ void ServerProcess::stop_raft() {
   if (raft_ == nullptr) return stopped();
   raft_->shutdown().then(
       [stopped = std::move(stopped)](const Result<void>&) mutable { stopped(); });
+}
+
+void ServerProcess::run_aside(Fn<void()> task) {
+  on_loop(*runtime_, [&] {
+    if (aside_ == nullptr) aside_ = runtime_->make_lane(Lane::reader);
+    aside_->post(std::move(task));
+  });
 }
 
 std::string ServerProcess::banner() const {

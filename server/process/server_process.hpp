@@ -46,8 +46,10 @@ class ServerProcess {
   /// committed, or cannot learn that, as without a leader. It waits at most ten minutes.
   void when_caught_up(Fn<void()> done);
   /// Answers open commands and hands leadership over. Then `stopped` runs, on the loop. Clients
-  /// that do not read their answers within `clients_limit` lose them.
+  /// that do not have their answers within `clients_limit` lose them.
   void stop(Duration clients_limit, Fn<void()> stopped);
+  /// Runs a task that may block on another thread, after earlier ones. The destructor waits for it.
+  void run_aside(Fn<void()> task);
 
   std::string banner() const;  ///< version, id, addresses and data directory, for people
   std::shared_ptr<const kv::Store> store() const { return store_; }  ///< nullptr before run()
@@ -74,6 +76,7 @@ class ServerProcess {
   Settings settings_;
   std::shared_ptr<Logger> logger_;
   std::shared_ptr<AsioRuntime> runtime_ = {};
+  std::unique_ptr<LaneExecutor> aside_ = {};
   std::shared_ptr<StreamLayer> peer_port_ = {};
   std::shared_ptr<ListedAddresses> addresses_ = {};  ///< dials through peer_port_
   std::shared_ptr<StreamLayer> client_port_ = {};

@@ -36,14 +36,19 @@ std::string_view slip_in(std::string_view path) {
   return {};
 }
 
+/// For a path that the server creates. A new directory would hide the data in the one that was
+/// meant.
+Result<void> check_path(std::string_view path, const std::string& kind) {
+  std::error_code unknown;
+  const std::string_view slip = slip_in(path);
+  if (slip.empty() || std::filesystem::exists(path, unknown)) return {};
+  return invalid("the path " + std::string{slip} + ": " + in_quotes(path) +
+                 "; correct it, or create this " + kind + " if it is meant");
+}
+
 Result<void> set_data(Settings& settings, std::string_view value) {
   if (value.empty()) return invalid("it is empty; name a directory");
-  // A new directory would hide the data in the one that was meant.
-  std::error_code unknown;
-  if (const auto slip = slip_in(value); !slip.empty() && !std::filesystem::exists(value, unknown)) {
-    return invalid("the path " + std::string{slip} + ": " + in_quotes(value) +
-                   "; correct it, or create this directory if it is meant");
-  }
+  PROA_TRY(check_path(value, "directory"));
   settings.data = value;
   return {};
 }
@@ -64,11 +69,13 @@ Result<void> set_listen(Settings& settings, std::string_view value) {
 }
 
 Result<void> set_http(Settings& settings, std::string_view value) {
+  if (value.empty()) return {};
   PROA_TRY(settings.http, parse_address(value));
   return {};
 }
 
 Result<void> set_peer_listen(Settings& settings, std::string_view value) {
+  if (value.empty()) return {};
   PROA_TRY(settings.peer_listen, parse_address(value));
   return {};
 }
@@ -153,11 +160,13 @@ Result<void> set_log_level(Settings& settings, std::string_view value) {
   }};
   std::string word{value};
   std::ranges::transform(word, word.begin(), in_lower_case);
-  PROA_TRY(settings.log_level, one_of(kLevels, word));
+  PROA_TRY(settings.log_level,
+           one_of(kLevels, word == "warning" ? "warn" : word));  // as in the log
   return {};
 }
 
 Result<void> set_log_file(Settings& settings, std::string_view value) {
+  PROA_TRY(check_path(value, "file"));
   settings.log_file = value;
   return {};
 }

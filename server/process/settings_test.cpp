@@ -60,6 +60,22 @@ TEST(Settings, ADataDirectoryWithASlipInItsPathMustExist) {
   EXPECT_EQ(refusal_of("data", directory / "d\r"), "");
 }
 
+TEST(Settings, ALogFileWithASlipIsRefused) {
+  EXPECT_THAT(refusal_of("log_file", "~/proa.log"), HasSubstr("only a shell replaces"));
+}
+
+TEST(Settings, AnEmptyValueTurnsAnOptionalAddressOff) {
+  const auto settings = make_settings(good(), {{"http", ""}, {"peer_listen", ""}},
+                                      {{"http", "h:1"}, {"peer_listen", "h:2"}});
+  ASSERT_TRUE(settings) << to_string(settings.error());
+  EXPECT_EQ(settings->http + settings->peer_listen, "");
+  EXPECT_EQ(settings->warnings.size(), 2U);
+}
+
+TEST(Settings, ALevelMayBeWrittenAsInTheLog) {
+  EXPECT_EQ(make_settings(good(), {{"log_level", "warning"}}, {})->log_level, LogLevel::warn);
+}
+
 TEST(Settings, AnErrorNamesTheFlagTheValueAndTheAllowedValues) {
   EXPECT_THAT(refusal_of("name", "n 1"), AllOf(HasSubstr("--name"), HasSubstr("'n 1'")));
   EXPECT_THAT(refusal_of("listen", "h:70000"),

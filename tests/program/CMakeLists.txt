@@ -20,8 +20,10 @@ if(TARGET proa)
                    $<TARGET_FILE:proa>)
   set_tests_properties(program.ClientConnection PROPERTIES TIMEOUT 300
                        ENVIRONMENT "SANITIZERS=${PROA_SANITIZE}")
-  set(suites Commands DamagedLog DamagedSnapshot Http Membership NewerCommand Replacement Tls)
-  set(scripts commands damaged_log damaged_snapshot http membership newer_command replacement tls)
+  set(suites BlockedFiles Commands DamagedLog DamagedSnapshot Http Membership NewerCommand
+             Replacement Tls)
+  set(scripts blocked_files commands damaged_log damaged_snapshot http membership newer_command
+              replacement tls)
   foreach(suite script IN ZIP_LISTS suites scripts)
     add_test(NAME program.${suite}
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py
