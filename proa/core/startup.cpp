@@ -81,15 +81,6 @@ Result<void> check(const StoredState& stored) {
                                    to_string(stored.snapshot->configuration.index) +
                                    ": its metadata is damaged" + kDamageAdvice);
   }
-  const LogIndex committed = std::min(stored.log.commit_hint, log.last_index());
-  if (stored.snapshot && !continues_after(log, snapshot) &&
-      snapshot.term < log.term_at(committed)) {
-    return fail(
-        Errc::corrupt,
-        "the newest snapshot, " + stored.snapshot->id + ", ends at " + to_string(snapshot) +
-            ", but the log has gone on without it and is committed up to " + to_string(committed) +
-            " in a later term. It is left from a restore that failed; remove that snapshot");
-  }
   if (kTermMax <= stored.hard_state.term || kIndexMax <= log.last_index() ||
       kIndexMax <= snapshot.index || kTermMax <= snapshot.term) {
     return fail(Errc::corrupt, "a stored term or index is out of range: term " +

@@ -41,17 +41,6 @@ TEST(Startup, RestoresTheCommitIndexAndAppliesUpToIt) {
   EXPECT_EQ((Consensus{t0, options_for({}), disk}.view().commit_index), LogIndex{2});
 }
 
-// Entries of a later term that are not committed may be those that the snapshot replaces.
-TEST(Startup, RefusesASnapshotThatWouldReplaceCommittedEntriesOfALaterTerm) {
-  for (const LogIndex end : {LogIndex{3}, LogIndex{50}}) {
-    Restored disk = restored({1, 2, 4, 4}, {1}, snapshot_at({2}, end));
-    disk.log.commit_hint = {2};
-    EXPECT_TRUE(check(disk));
-    disk.log.commit_hint = {3};
-    EXPECT_THAT(check(disk).error().detail, testing::HasSubstr("remove that snapshot"));
-  }
-}
-
 TEST(Startup, AppliesOnlyEntriesAfterTheSnapshot) {
   Restored disk = restored({1, 1, 1, 1}, {1}, snapshot_at({1}, {3}));
   disk.log.commit_hint = {4};

@@ -28,12 +28,6 @@ Result<void> check_parts(const RaftParts& parts) {
   return {};
 }
 
-/// The server stopped after it had stored that snapshot, and before it restarted its log.
-bool is_unfinished(LogPosition snapshot, const EntriesSummary& log) {
-  if (snapshot.index < log.entries.first) return false;
-  return log.entries.last < snapshot.index || is_replaced(log, snapshot);
-}
-
 /// A server may stop after it has stored a leader's snapshot and before it has restored it. 0 may
 /// mean that the state machine has no durable_index. Then the log shows whether the install ended.
 /// A server without a term had no leader: an operator has copied its snapshot.
@@ -96,6 +90,7 @@ Result<core::StoredState> recover(const RaftParts& parts) {
   PROA_TRY(restored.log, parts.logs->open());
   PROA_TRY(driver::check_log(*parts.stable, restored.log));
   PROA_TRY(parts.snapshots->open());
+  PROA_TRY(remove_abandoned(*parts.fsm, *parts.snapshots, *parts.config.logger, restored.log));
   PROA_TRY(restored.snapshot, snapshot_of(parts, restored));
   if (restored.snapshot) {
     parts.config.metrics->set_gauge(metric::kSnapshotBytes, metric_value(restored.snapshot->size));

@@ -68,8 +68,12 @@ struct DamagedSnapshots final : SnapshotStore {
     if (id == damaged) return fail(Errc::corrupt, "a wrong checksum");
     return inner.open(id);
   }
+  Result<void> remove(const std::string& id) override {
+    return removes ? inner.remove(id) : SnapshotStore::remove(id);
+  }
   MemorySnapshotStore inner;
   std::string damaged;
+  bool removes = true;
 };
 
 struct OwnStorage : ::testing::Test {
@@ -198,6 +202,21 @@ TEST_F(OwnStorage, DoesNotStartWithTheStateOfADamagedSnapshotThatTheLogLacks) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Errc::corrupt);
   EXPECT_EQ(database.total, 40);
+}
+
+TEST_F(OwnStorage, NeverGetsASnapshotThatTheLogIsCommittedWithout) {
+  run_and_add(3);
+  const auto sink = *snapshots->create({.last = {{1}, {50}}, .configuration = {alone, {1}}});
+  ASSERT_TRUE(sink->write(bytes_of(std::int64_t{40})) && sink->close());
+  const Database own = std::exchange(database, {.total = 40, .index = {50}});
+  EXPECT_EQ(create().error().code, Errc::corrupt) << "it has that state already";
+  database = own;
+  snapshots->removes = false;
+  EXPECT_EQ(create().error().code, Errc::corrupt);
+  snapshots->removes = true;
+  run_and_add(1);
+  EXPECT_EQ(database.total, 4);
+  EXPECT_TRUE(snapshots->list()->empty());
 }
 
 TEST_F(OwnStorage, StartsBesideOtherDamagedSnapshots) {

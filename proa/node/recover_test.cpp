@@ -64,6 +64,19 @@ TEST_F(Recovery, IgnoresALogThatTheSnapshotHasReplaced) {
   EXPECT_EQ(logs.open()->log.entries.first, LogIndex{4});
 }
 
+TEST_F(Recovery, RemovesASnapshotOnlyIfTheLogIsCommittedWithoutItInALaterTerm) {
+  ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 2, 4, 4}), .commit_hint = {2}}));
+  store({{2}, {3}}, "s");
+  store({{2}, {50}}, "s");
+  ASSERT_TRUE(remove_abandoned(fsm, snapshots, *Config{}.logger, *logs.open()));
+  EXPECT_EQ(snapshots.list()->size(), 2U) << "one of them may replace the entries of term 4";
+
+  ASSERT_TRUE(logs.write({.entries = driver::entries_at(5, {4}), .commit_hint = {3}}));
+  ASSERT_TRUE(driver::save(stable, HardState{.term = {4}}));
+  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  EXPECT_EQ(fsm.text, "c1c2c3c4c5");
+}
+
 // A server that waits for entries which it has lost begins no election.
 TEST_F(Recovery, EndsTheWaitForLostEntries) {
   ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1})}));

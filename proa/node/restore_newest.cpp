@@ -39,6 +39,24 @@ Result<void> restore_logged(Fsm& fsm, const OpenSnapshot& snapshot, Logger& logg
 
 }  // namespace
 
+Result<void> remove_abandoned(const Fsm& fsm, SnapshotStore& snapshots, Logger& logger,
+                              const LogSummary& log) {
+  const LogIndex committed = std::min(log.commit_hint, log.log.entries.last);
+  if (committed < log.log.entries.first) return {};
+  PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
+  for (const SnapshotMeta& meta : stored) {
+    if (!is_unfinished(meta.last, log.log) || term_in(log.log, committed) <= meta.last.term) break;
+    const std::string what = "snapshot " + meta.id + " is left from a restore that failed, and " +
+                             "the log is committed without it up to " + to_string(committed);
+    if (fsm.durable_index() == meta.last.index)
+      return fail(Errc::corrupt, what + ", but the state machine has restored it" + kDamageAdvice);
+    if (const Result<void> removed = snapshots.remove(meta.id); !removed)
+      return fail(Errc::corrupt, what + ": " + removed.error().detail + "; remove that snapshot");
+    driver::log(logger, LogLevel::warn, what + ", so it is removed");
+  }
+  return {};
+}
+
 Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots,
                                                    Logger& logger, const EntriesSummary& log) {
   PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());

@@ -11,6 +11,12 @@
 
 namespace proa {
 
+/// Removes the newest snapshot if the log has gone on without it and is committed in a later term.
+/// It is left from a restore that failed, and would replace acknowledged entries. Errors: corrupt,
+/// if it cannot be removed, or if the state machine has restored it to its own storage.
+Result<void> remove_abandoned(const Fsm& fsm, SnapshotStore& snapshots, Logger& logger,
+                              const LogSummary& log);
+
 /// Restores the state machine from the newest readable snapshot, unless the state machine has more
 /// on its own disk. Returns nothing if there is no snapshot. Errors if none of them can be read:
 /// unsupported_protocol if one has a newer format, else corrupt.
