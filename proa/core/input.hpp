@@ -165,6 +165,7 @@ struct RequestFailed {
   PeerId to = {};
   Sent what = {};
   bool is_other_cluster = false;  ///< this peer answered that it belongs to another cluster
+  bool is_refused = false;        ///< it has arrived, and the peer answered with an error
 };
 
 /// A request of another server. The reply is an Answer to `id`.

@@ -34,6 +34,9 @@ constexpr std::uint64_t kWriteBytesPerLimit = std::uint64_t{8} << 20;
 /// taken over.
 constexpr int kStandDownTimeouts = 2;
 
+/// A leader steps down if closing the snapshot of a restore takes so long. It takes no commands.
+constexpr Duration kRestoreCloseMax = std::chrono::seconds{30};
+
 /// A leader steps down if a majority gets no entries from it for this time, or for
 /// kStandDownTimeouts election timeouts if they are longer.
 constexpr Duration kUnservedMin = std::chrono::seconds{5};

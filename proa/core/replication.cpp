@@ -205,7 +205,11 @@ void Consensus::on(Instant now, const RequestFailed& failed) {
     }
   }
   if (failed.what.kind == SentKind::timeout_now) transfer_request_failed(now, *leader, failed.to);
-  if (failed.what.kind == SentKind::append) append_failed(now, failed.to, failed.what);
+  if (failed.what.kind != SentKind::append) return;
+  append_failed(now, failed.to, failed.what);
+  // Another leader would get the same refusal.
+  Progress* peer = leader->find(failed.to);
+  if (peer != nullptr && failed.is_refused) peer->first_failed_at.reset();
 }
 
 /// After a pause, sends again from this request on. It may also have been a snapshot.

@@ -46,6 +46,11 @@ struct Restoring {
   ProposalId id = {};
   LogPosition last = {};  ///< the position that the snapshot gets in the log
   Stage stage = Stage::copying;
+  Instant closing_since = {};
+
+  bool closes_for(Duration time, Instant now) const {
+    return stage == Stage::closing && time <= now - closing_since;
+  }
 };
 
 /// For how long another server has done better than the leader, whose state machine makes no

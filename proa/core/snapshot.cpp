@@ -183,7 +183,6 @@ void Consensus::send_snapshot(const Leader& leader, Progress& peer) {
                                     .leader_commit = commit_index_});
 }
 
-/// After an installed snapshot, continues with the entries after it; after a failure, retries.
 /// Without commands, a Go peer could wait for ever for a snapshot that ends after its log. The
 /// cluster would then survive one failure less. So the leader commits no-ops up to there.
 void Consensus::pass_log_of(Instant now, const Leader& leader, Progress& peer) {
@@ -202,6 +201,7 @@ void Consensus::pass_log_of(Instant now, const Leader& leader, Progress& peer) {
     append_own({.count = 1, .kind = EntryKind::noop});
 }
 
+/// After an installed snapshot, continues with the entries after it; after a failure, retries.
 void Consensus::on(Instant now, const Replied<InstallSnapshotReply>& replied) {
   const InstallSnapshotReply& reply = replied.message;
   if (is_newer(reply.term)) return adopt_newer_term(now, reply.term);

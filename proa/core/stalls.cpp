@@ -12,6 +12,12 @@ void Consensus::check_stalls(Instant now, Leader& leader) {
                                           [](const Progress& peer) { return peer.has_vote(); });
   if (is_only_voter) return;
   if (disk_stalls(now)) return replace_hung_disk(now, leader);
+  if (leader.restoring && leader.restoring->closes_for(kRestoreCloseMax, now)) {
+    report(Incident::Kind::stalled, options_.self,
+           "the disk of this server has not closed the snapshot of a restore within " +
+               to_string(kRestoreCloseMax) + ", so it stops being the leader");
+    return become_follower(now, StepDownCause::disk_stalled);
+  }
   if (blocks_majority(now, leader)) return yield_leadership(now);
   const Progress* faster = find_faster_voter(now, leader);
   if (faster == nullptr || leader.transfer || leader.restoring) return;

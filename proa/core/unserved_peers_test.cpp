@@ -12,6 +12,7 @@ using std::chrono_literals::operator""s;
 enum class Way : std::uint8_t {
   works,
   fails,          ///< each append fails
+  refused,        ///< the peer answers each with an error
   unread,         ///< the driver never sends them
   slow,           ///< one append is under way, and the next waits for it
   unstored,       ///< they arrive, the peer's disk hangs, and each append fails
@@ -68,7 +69,8 @@ class Leading {
     if (way == Way::unread || (way == Way::slow && !sending_.insert(send.to).second)) return;
     const Sent sent = carry_out(server, send, now);
     if (way == Way::works) return server.step(now, acknowledged(send.to, sent));
-    if (way != Way::slow) server.step(now, RequestFailed{.to = send.to, .what = sent});
+    if (way == Way::slow) return;
+    server.step(now, RequestFailed{.to = send.to, .what = sent, .is_refused = way == Way::refused});
   }
 
   std::set<ServerId> sending_ = {};
@@ -98,8 +100,8 @@ TEST(UnservedPeers, DoNotCountIfTheyCannotElectAnotherLeader) {
   EXPECT_TRUE((Leading{{{b, Way::fails}, {c, Way::peer_is_absent}}}.leads_after(60s)));
 }
 
-TEST(UnservedPeers, AreNotThoseWithASlowLineOrAHungDisk) {
-  for (const Way way : {Way::slow, Way::unstored})
+TEST(UnservedPeers, AreNotThoseWithASlowLineAHungDiskOrARefusal) {
+  for (const Way way : {Way::slow, Way::unstored, Way::refused})
     EXPECT_TRUE((Leading{{{b, way}, {c, way}}}.leads_after(60s)));
 }
 
@@ -120,6 +122,24 @@ TEST(UnservedPeers, AreNotThoseWhoseRequestFailedOnce) {
   ASSERT_TRUE(leader.leads_after(100ms));
   leader.ways = {{b, Way::slow}, {c, Way::slow}};
   EXPECT_TRUE(leader.leads_after(60s));
+}
+
+// Only the leader has the new state.
+TEST(UnservedPeers, DoNotInterruptARestore) {
+  Leading leader{{{b, Way::unread}, {c, Way::unread}}};
+  leader.server.step(leader.now, RestoreRequested{.id = {8}, .snapshot_last = {100}});
+  EXPECT_TRUE(leader.leads_after(60s));
+  leader.server.step(leader.now, RestoreEnded{.id = {8}});
+  EXPECT_TRUE(leader.leads_after(60s));
+}
+
+TEST(ALeaderThatRestores, StepsDownIfItsSnapshotDoesNotClose) {
+  Leading leader{{{b, Way::works}, {c, Way::works}}};
+  leader.server.step(leader.now, RestoreRequested{.id = {8}, .snapshot_last = {100}});
+  EXPECT_TRUE(leader.leads_after(60s));
+  leader.server.step(leader.now, RestoreClosing{.id = {8}});
+  EXPECT_TRUE(leader.leads_after(29s));
+  EXPECT_FALSE(leader.leads_after(2s));
 }
 
 }  // namespace

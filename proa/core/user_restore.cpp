@@ -56,8 +56,10 @@ bool Consensus::restores(ProposalId id) {
   return leader != nullptr && leader->restoring && leader->restoring->id == id;
 }
 
-void Consensus::on(Instant, const RestoreClosing& closing) {
-  if (restores(closing.id)) leading()->restoring->stage = Restoring::Stage::closing;
+void Consensus::on(Instant now, const RestoreClosing& closing) {
+  if (!restores(closing.id)) return;
+  leading()->restoring->stage = Restoring::Stage::closing;
+  leading()->restoring->closing_since = now;
 }
 
 void Consensus::on(Instant, const RestoreStored& stored) {

@@ -11,6 +11,14 @@
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::driver {
+namespace {
+
+/// A transport may pass on the peer's own error code.
+bool is_refusal(const Error& error) {
+  return error.code != Errc::peer_unreachable && error.code != Errc::snapshot_not_found;
+}
+
+}  // namespace
 
 PeerLink::PeerLink(PeerLinkParts parts, Surroundings around, const Server& server,
                    std::unique_ptr<Peer> peer)
@@ -48,7 +56,7 @@ void PeerLink::on_reply(Channel channel, Result<Reply> reply) {
       reply && is_in_other_cluster(header_of(*reply), {.id = id_, .address = address_},
                                    around_.core.cluster());
   if (!check(reply)) peer_->drop_connection(channel);
-  if (!reply) return step_failure(request.sent, is_other_cluster);
+  if (!reply) return step_failure(request.sent, is_refusal(reply.error()), is_other_cluster);
   measure(request.sent);
   step_reply(request.sent, *std::move(reply));
 }
@@ -101,9 +109,9 @@ void PeerLink::step_reply(const core::Sent& sent, Reply reply) {
       reply);
 }
 
-void PeerLink::step_failure(const core::Sent& sent, bool is_other_cluster) {
-  around_.turn.step(
-      core::RequestFailed{.to = id_, .what = sent, .is_other_cluster = is_other_cluster});
+void PeerLink::step_failure(const core::Sent& sent, bool is_refused, bool is_other_cluster) {
+  around_.turn.step(core::RequestFailed{
+      .to = id_, .what = sent, .is_other_cluster = is_other_cluster, .is_refused = is_refused});
 }
 
 void PeerLink::append(const core::SendEntries& entries) {
@@ -261,7 +269,7 @@ void PeerLink::send_snapshot(const core::SendSnapshot& snapshot) {
                               self->checks_snapshot_first_ = true;
                               self->around_.snapshot_taker.replace_newest();
                             }
-                            self->step_failure(sent);
+                            self->step_failure(sent, is_refusal(reply.error()));
                           });
 }
 

@@ -92,7 +92,9 @@ void UserRestore::abandon(const core::RestoreOrder& order, const std::string& id
   around_.snapshot_lane.post(lane_task(
       parts_.runtime,
       [snapshots = parts_.snapshots, id, needs_one] {
-        return remove_refused(*snapshots, id, needs_one);
+        // Another store may have no old snapshot left, and this one is better than none.
+        return snapshots->allows_late_removal() ? take_back(*snapshots, id, needs_one)
+                                                : remove_refused(*snapshots, id, needs_one);
       },
       lifetime_.guard([this, order](const Result<bool>& removed) {
         Error why{.code = Errc::io_error, .detail = "leadership was lost during a restore"};
@@ -100,7 +102,7 @@ void UserRestore::abandon(const core::RestoreOrder& order, const std::string& id
         if (removed && *removed)
           return around_.turn.step(core::RestoreEnded{.id = order.id, .error = std::move(why)});
         why.detail += ", and its snapshot cannot be removed: " +
-                      (removed ? "it is the only one" : removed.error().detail) +
+                      (removed ? "no other one is left" : removed.error().detail) +
                       "; start this server again, and repeat the restore";
         around_.turn.stop_after(std::move(why));
       })));

@@ -199,9 +199,11 @@ TEST_F(UserRestoreOfALeader, ClosesTheSnapshotOnTheLane) {
 }
 
 TEST_F(UserRestoreOfALeader, StopsAServerThatIsDeposedDuringTheCloseAndHasNoOtherSnapshot) {
+  snapshots->removes_late = false;
   start(10);
   depose_during_the_close();
   settle();
+  EXPECT_EQ(snapshots->list()->size(), 1U);
   EXPECT_TRUE(turn.failure.has_value());
   EXPECT_TRUE(turn.inputs.empty());
 }

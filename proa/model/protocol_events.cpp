@@ -19,7 +19,7 @@ const char* to_string(StepDownCause cause) {
     case StepDownCause::newer_term:
       return "another server has a newer term";
     case StepDownCause::no_majority:
-      return "no majority replies";
+      return "no majority replies, or gets its entries";
     case StepDownCause::transferred:
       return "its leadership was transferred";
     case StepDownCause::removed:

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 
 #include "proa/node/detail/cluster_fixture_test.hpp"
 
@@ -101,6 +102,30 @@ TEST_P(AHungDisk, OfAFollowerEndsTheCallsThatWaitForIt) {
 
   run_for(30s);
   EXPECT_TRUE(await(raft(follower).wait_applied(next_entry))) << "its disk is back";
+}
+
+TEST_P(AHungDisk, ThatCannotBeReadForTwoFollowersCostsTheLeadershipOnceTheyAreNeeded) {
+  found({.servers = 5, .founders = 5, .adjust = [](testing::SimClusterOptions& options) {
+           options.config.tail_cache_bytes_max = 0;
+         }});
+  const std::size_t before = wait_for_leader();
+  const std::array lagging{(before + 1) % 5, (before + 2) % 5};
+  for (const std::size_t server : lagging)
+    cluster->crash(server, testing::Crash::process);
+  add(before, 5);
+  cluster->runtime(before)->block_lane_until(Lane::reader, cluster->scheduler().now() + 100s);
+  for (const std::size_t server : lagging)
+    cluster->start(server);
+  run_for(20s);
+  ASSERT_EQ(cluster->leader(), before);
+
+  cluster->crash((before + 3) % 5, testing::Crash::process);
+  EXPECT_EQ(await(raft(before).apply(bytes_of(std::int64_t{1}))).error().code,
+            Errc::leadership_lost);
+  const std::size_t after = (before + 4) % 5;
+  ASSERT_TRUE(run_until([&] { return cluster->leader() == after; }, 3s));
+  add(after, 1);
+  run_for(100s);
 }
 
 // Servers may share a disk. No other server does better then.
