@@ -202,7 +202,8 @@ void Consensus::become_follower(Instant now, StepDownCause cause) {
   if (is_follower()) return;
   if (Leader* leader = leading()) {
     last_contact_ = now;
-    effects_.cannot_apply = disk_stalls(now) || hands_over(*leader);
+    effects_.cannot_apply =
+        disk_stalls(now) || hands_over(*leader) || cause == StepDownCause::disk_stalled;
     const bool was_asked = leader->transfer && leader->transfer->timeout_now_sent;
     const bool is_transferred = was_asked && cause == StepDownCause::newer_term;
     effects_.events.emplace_back(SteppedDown{

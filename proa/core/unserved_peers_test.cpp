@@ -140,6 +140,7 @@ TEST(ALeaderThatRestores, StepsDownIfItsSnapshotDoesNotClose) {
   leader.server.step(leader.now, RestoreClosing{.id = {8}});
   EXPECT_TRUE(leader.leads_after(29s));
   EXPECT_FALSE(leader.leads_after(2s));
+  EXPECT_TRUE(leader.last.cannot_apply) << "the state machine waits for the close";
 }
 
 }  // namespace

@@ -177,6 +177,38 @@ TEST_F(DriverWithoutCache, TakesASnapshotForAPeerWhenAReadReturnsNoEntry) {
   EXPECT_FALSE(listener->failure.has_value());
 }
 
+struct DriverWhoseAppendsFail : DriverOfAServer {
+  /// Both peers answer heartbeats for eight seconds, and each append fails with this code.
+  core::Role role_after(Errc code) {
+    become_leader();
+    for (int step = 0; step < 160 && listener->view.role == core::Role::leader; ++step) {
+      for (const char* name : {"b", "c"}) {
+        while (!transport->peers[name]->control.empty())
+          answer_control(name);
+        while (!transport->peers[name]->append.empty())
+          answer(name, Channel::append, fail(code, "it fails"));
+      }
+      run_for(std::chrono::milliseconds{50});
+    }
+    return listener->view.role;
+  }
+  void answer_control(const char* name) {
+    const Request& request = transport->peers[name]->control.front().request;
+    const bool is_heartbeat = std::holds_alternative<AppendEntriesRequest>(request);
+    answer(name, Channel::control,
+           is_heartbeat ? Result<Reply>{AppendEntriesReply{.term = {2}, .success = true}}
+                        : fail(Errc::peer_unreachable, "a vote is not needed any more"));
+  }
+};
+
+TEST_F(DriverWhoseAppendsFail, StepsDownIfTheyDoNotArrive) {
+  EXPECT_EQ(role_after(Errc::peer_unreachable), core::Role::follower);
+}
+
+TEST_F(DriverWhoseAppendsFail, LeadsOnIfThePeersRefuseThem) {
+  EXPECT_EQ(role_after(Errc::io_error), core::Role::leader);
+}
+
 TEST_F(DriverOfAServer, SendsEntriesWhenTheWindowOfThePeerHasRoomAgain) {
   become_leader();
   transport->peers["b"]->window = 0;
