@@ -88,6 +88,19 @@ TEST(SimDisk, UndoesOnlyDamageThatWasNotOverwritten) {
   EXPECT_EQ(content, "sound and new");
 }
 
+TEST(SimDisk, UndoesNothingInAFileThatWasRecycled) {
+  const auto disk = std::make_shared<SimDisk>(SimDiskOptions{}, 1);
+  SimFileSystem files{disk};
+  const auto file = files.open("/a", OpenMode::create).value();
+  ASSERT_TRUE(file->write_at(0, view_of("old")) && file->sync());
+  ASSERT_TRUE(disk->damage("/a", 0, view_of("new")));
+  ASSERT_TRUE(files.rename("/a", "/b") && file->write_at(0, view_of("new")) && file->sync());
+  disk->undo_damage();
+  std::string content(3, ' ');
+  ASSERT_TRUE(file->read_at(0, std::as_writable_bytes(std::span{content})));
+  EXPECT_EQ(content, "new");
+}
+
 TEST(SimDisk, AlsoUndoesDamageThatWasSetAside) {
   const auto disk = std::make_shared<SimDisk>(SimDiskOptions{}, 1);
   SimFileSystem files{disk};

@@ -320,6 +320,7 @@ bool SimDisk::damage(const std::string& path, std::uint64_t offset, ByteView byt
       bytes.size(), file->medium.size() - std::min(file->medium.size(), offset));
   file->medium.write(offset, bytes.first(there));
   damages_.push_back({.file = file,
+                      .path = path,
                       .offset = offset,
                       .bytes = {bytes.begin(), bytes.end()},
                       .before = std::move(before)});
@@ -352,6 +353,7 @@ void SimDisk::undo_damage() {
   for (const Damage& damage : std::exchange(damages_, {})) {
     if (!is_there(damage)) continue;
     const auto file = damage.file.lock();
+    if (find(damage.path) != file) continue;  // recycled: new content may equal the damage
     file->medium.write(damage.offset, damage.before);
     if (is_in(damage, file->cache)) file->cache.write(damage.offset, damage.before);
   }

@@ -200,6 +200,7 @@ class SimDisk {
   Fn<void(DiskFault::Kind)> on_fault_;
   struct Damage {
     std::weak_ptr<SimInode> file = {};
+    std::string path = {};
     std::uint64_t offset = 0;
     std::vector<std::byte> bytes = {};
     std::vector<std::byte> before = {};
