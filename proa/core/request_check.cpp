@@ -76,12 +76,4 @@ Result<void> check(const InstallSnapshotRequest& request) {
   return validate(snapshot.configuration.configuration);
 }
 
-Term term_of(const EntriesSummary& entries, LogIndex index) {
-  Term term = {};
-  for (const LogPosition& start : entries.term_starts) {
-    if (start.index <= index) term = start.term;
-  }
-  return term;
-}
-
 }  // namespace proa::core

@@ -2,6 +2,7 @@
 
 #include "proa/base/result.hpp"
 #include "proa/core/input.hpp"
+#include "proa/model/replaced_log.hpp"
 
 namespace proa::core {
 
@@ -9,8 +10,5 @@ namespace proa::core {
 /// network, so a fault is refused, never asserted. Errors: protocol_error.
 Result<void> check(const AppendEntriesInfo& request);
 Result<void> check(const InstallSnapshotRequest& request);
-
-/// The term of the entry at `index`, which must be one of `entries`.
-Term term_of(const EntriesSummary& entries, LogIndex index);
 
 }  // namespace proa::core

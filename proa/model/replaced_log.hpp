@@ -5,7 +5,7 @@
 namespace proa {
 
 /// The term of an entry that the log has.
-inline Term term_in(const EntriesSummary& log, LogIndex index) {
+inline Term term_of(const EntriesSummary& log, LogIndex index) {
   Term term = {};
   for (const LogPosition& start : log.term_starts)
     if (start.index <= index) term = start.term;
@@ -16,7 +16,7 @@ inline Term term_in(const EntriesSummary& log, LogIndex index) {
 /// leader's snapshot and before it removed its log. No entry of such a log counts.
 inline bool is_replaced(const EntriesSummary& log, LogPosition snapshot) {
   if (snapshot.index < log.entries.first || log.entries.last < snapshot.index) return false;
-  return term_in(log, snapshot.index) != snapshot.term;
+  return term_of(log, snapshot.index) != snapshot.term;
 }
 
 /// The server stopped after it had stored that snapshot, and before it restarted its log.

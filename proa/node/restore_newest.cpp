@@ -45,7 +45,7 @@ Result<void> remove_abandoned(const Fsm& fsm, SnapshotStore& snapshots, Logger& 
   if (committed < log.log.entries.first) return {};
   PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
   for (const SnapshotMeta& meta : stored) {
-    if (!is_unfinished(meta.last, log.log) || term_in(log.log, committed) <= meta.last.term) break;
+    if (!is_unfinished(meta.last, log.log) || term_of(log.log, committed) <= meta.last.term) break;
     const std::string what = "snapshot " + meta.id + " is left from a restore that failed, and " +
                              "the log is committed without it up to " + to_string(committed);
     if (fsm.durable_index() == meta.last.index)

@@ -150,7 +150,7 @@ void Replicas::remember(LogIndex after, std::string state, std::string who) {
   known_.emplace(after, std::move(known));
   auto at = known_.upper_bound(forgotten_up_to_);
   for (; bytes_kept_ > kBytesToKeep && at != known_.end(); ++at) {
-    bytes_kept_ -= at->second.state.value_or("").size();
+    bytes_kept_ -= at->second.state->size();
     at->second.state.reset();
     forgotten_up_to_ = at->first;
   }

@@ -38,7 +38,9 @@ class BlockedFiles(unittest.TestCase):
                 with contextlib.suppress(OSError):
                     if (thread / "wchan").read_text() in ("wait_for_partner", "fifo_open", "pipe_wait"):
                         return
-        self.skipTest("this kernel does not tell where a thread waits")
+        if pathlib.Path(f"/proc/{server.child.pid}/wchan").read_text() == "0":
+            self.skipTest("this kernel does not tell where a thread waits")
+        self.fail("the server has not opened the pipe")
 
     def test_a_server_starts_with_a_full_standard_output(self) -> None:
         cluster = self.cluster(1)
