@@ -52,6 +52,19 @@ TEST(ACheck, ThatThrowsAnythingIsAFinding) {
               ::testing::HasSubstr("no std::exception"));
 }
 
+// Other seeds would find nothing, and so seem to show that the fault is fixed.
+TEST(AVariableWithoutANumber, IsAFindingAndRunsNoSeed) {
+  for (const std::string variable : {"PROA_SEED", "PROA_SHRINK"}) {
+    for (const char* value : {"0x11", "17,", "-1", "18446744073709551616"}) {
+      ::setenv(variable.c_str(), value, 1);
+      const Exploration explored = explore<Counts>();
+      ::unsetenv(variable.c_str());
+      EXPECT_EQ(explored.seeds, 0U);
+      EXPECT_THAT(to_string(explored), ::testing::StartsWith(variable + " is '" + value + "'"));
+    }
+  }
+}
+
 TEST(AnEmptyState, IsShownInAFinding) {
   struct Differs : Counts {
     std::optional<std::string> state_of(const Fsm&) override { return calls++ < 1 ? "" : "x"; }

@@ -33,6 +33,7 @@ class Explorer {
   }
 
   Exploration run(Seeds seeds) {
+    if (!asked_.refusal.empty()) return {.finding = Finding{.what = asked_.refusal}};
     if (!asked_.tape.empty()) {
       play_file();
       return std::move(exploration_);

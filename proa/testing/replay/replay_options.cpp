@@ -1,8 +1,11 @@
 #include "proa/testing/replay/replay_options.hpp"
 
+#include <charconv>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
+
+#include "proa/base/result.hpp"
 
 namespace proa::testing {
 namespace {
@@ -38,22 +41,32 @@ std::string command_line() {
   return text.empty() ? " <this program>" : text;
 }
 
-/// Nothing if the variable is not set or holds no number.
-std::optional<std::uint64_t> number_of(const char* variable) {
+std::string text_of(const char* variable) {
   const char* text = std::getenv(variable);
-  if (text == nullptr) return std::nullopt;
-  char* end = nullptr;
-  const std::uint64_t number = std::strtoull(text, &end, 10);
-  return end == text || *end != '\0' ? std::nullopt : std::optional{number};
+  return text == nullptr ? "" : text;
+}
+
+/// Nothing if the variable is not set or empty.
+Result<std::optional<std::uint64_t>> number_of(const char* variable) {
+  const std::string text = text_of(variable);
+  if (text.empty()) return std::optional<std::uint64_t>{};
+  const char* const end = text.data() + text.size();
+  std::uint64_t number = 0;
+  const auto parsed = std::from_chars(text.data(), end, number);
+  if (parsed.ec == std::errc{} && parsed.ptr == end) return std::optional{number};
+  return refused(Errc::invalid_config, std::string{variable} + " is '" + text +
+                                           "'; give it a decimal number such as 17, or unset it");
 }
 
 }  // namespace
 
 ReplayOptions replay_options() {
-  const char* tape = std::getenv(kTape);
-  return {.seed = number_of(kSeed),
-          .shrink_attempts = static_cast<std::size_t>(number_of(kShrink).value_or(0)),
-          .tape = tape == nullptr ? "" : tape,
+  const auto seed = number_of(kSeed);
+  const auto attempts = number_of(kShrink);
+  if (!seed || !attempts) return {.refusal = (seed ? attempts : seed).error().detail};
+  return {.seed = *seed,
+          .shrink_attempts = static_cast<std::size_t>(attempts->value_or(0)),
+          .tape = text_of(kTape),
           .trace = std::getenv(kTrace) != nullptr};
 }
 

@@ -10,8 +10,9 @@ namespace proa::testing {
 struct ReplayOptions {
   std::optional<std::uint64_t> seed = {};  ///< runs only this seed
   std::size_t shrink_attempts = 0;
-  std::string tape = {};  ///< a file to play; empty: none
-  bool trace = false;     ///< tells every message too
+  std::string tape = {};     ///< a file to play; empty: none
+  bool trace = false;        ///< tells every message too
+  std::string refusal = {};  ///< not empty: why a variable cannot be used
 };
 ReplayOptions replay_options();
 
