@@ -17,11 +17,15 @@ class PrometheusSink::Metrics final : public prometheus::Collectable {
  public:
   /// All metrics without a label exist from the start, so a counter begins with 0.
   explicit Metrics(const detail::LabelTexts& labels) : labels_(labels) {
-    all_.with([](All& all) {
-      for (const MetricInfo& info : kMetrics) {
-        detail::Metric& metric = all.find_or_add(info.kind, info.name, info.help);
-        if (info.label.empty()) metric.add_series({});
-      }
+    for (const MetricInfo& info : kMetrics)
+      describe(info);
+  }
+
+  void describe(const MetricInfo& info) {
+    all_.with([&](All& all) {
+      const std::size_t known = all.metrics.size();
+      detail::Metric& metric = all.find_or_add(info.kind, info.name, info.help);
+      if (known < all.metrics.size() && info.label.empty()) metric.add_series({});
     });
   }
 
@@ -70,6 +74,8 @@ PrometheusSink::PrometheusSink(const std::map<std::string, std::string>& labels)
     : metrics_(std::make_shared<Metrics>(labels)) {}
 
 PrometheusSink::~PrometheusSink() = default;
+
+void PrometheusSink::describe(const MetricInfo& info) { metrics_->describe(info); }
 
 void PrometheusSink::increment(std::string_view counter, double by, MetricLabels labels) {
   metrics_->record(MetricKind::counter, counter, by, labels);

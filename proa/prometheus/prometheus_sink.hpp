@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "proa/base/metrics.hpp"
 #include "proa/base/metrics_sink.hpp"
 
 namespace prometheus {
@@ -32,6 +33,10 @@ class PrometheusSink final : public MetricsSink {
   void set_gauge(std::string_view gauge, double value, MetricLabels labels = {}) override;
   void add_sample(std::string_view histogram, double value, MetricLabels labels = {}) override;
   void add_time(std::string_view histogram, Duration value, MetricLabels labels = {}) override;
+
+  /// Adds a metric of the program with its help text. Without a label it begins with 0. No effect
+  /// if the name is in use.
+  void describe(const MetricInfo& info);
 
   /// For prometheus::Exposer::RegisterCollectable, which keeps no reference.
   std::shared_ptr<prometheus::Collectable> collectable() const;

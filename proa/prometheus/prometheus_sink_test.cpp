@@ -25,6 +25,16 @@ TEST(PrometheusSink, HasEveryMetricWithItsTypeBeforeItIsUsed) {
   EXPECT_THAT(text, HasSubstr("# TYPE proa_log_sync_seconds histogram\n"));
 }
 
+TEST(PrometheusSink, HasADescribedMetricOnce) {
+  constexpr MetricInfo kSold{.name = "shop.sold", .kind = MetricKind::counter, .help = "Items."};
+  PrometheusSink sink;
+  sink.describe(kSold);
+  EXPECT_THAT(sink.text(), HasSubstr("# HELP shop_sold Items.\n"));
+  sink.increment(kSold, 2);
+  sink.describe(kSold);
+  EXPECT_THAT(sink.text(), ::testing::EndsWith("# TYPE shop_sold counter\nshop_sold 2\n"));
+}
+
 TEST(PrometheusSink, GivesMetricsOfHashicorpRaftInMilliseconds) {
   PrometheusSink sink;
   sink.add_time(metric::kCommitTime, 2500us);

@@ -28,6 +28,9 @@ constexpr std::size_t kFilesMin = 256;  ///< half of them are for clients
 constexpr Duration kCatchUpLimit = std::chrono::minutes{10};
 constexpr Duration kDataCheckPause = std::chrono::seconds{2};
 constexpr std::chrono::seconds kClockBehindMax{10};
+constexpr MetricInfo kDataLost{.name = "proa.data_lost",
+                               .kind = MetricKind::gauge,
+                               .help = "1 while the data directory is deleted, moved or replaced"};
 
 /// How many clients fit into the limit on open files, which is raised towards kFilesWanted.
 std::size_t clients_max() {
@@ -130,6 +133,7 @@ Result<std::unique_ptr<StreamLayer>> ServerProcess::open_port(TcpOptions options
 Result<void> ServerProcess::start_http() {
   if (http_port_ == nullptr) return {};
   http_ = std::make_unique<HttpService>(runtime_, http_port_, [this] { return startup(); });
+  http_->metrics()->describe(kDataLost);
   return http_->start();
 }
 
@@ -300,7 +304,7 @@ void ServerProcess::follow_data() {
                      " was deleted, moved or replaced, so the next start would lack acknowledged "
                      "writes; take a backup now, then replace this server");
   }
-  if (http_ != nullptr) http_->metrics()->set_gauge("proa.data_lost", is_lost ? 1 : 0, {});
+  if (http_ != nullptr) http_->metrics()->set_gauge(kDataLost, is_lost ? 1 : 0, {});
   const ReloadableConfig before = raft_->reloadable_config();
   ReloadableConfig config = before;
   const kv::Store::AppliedCounts applied =
