@@ -9,6 +9,7 @@
 #include "server/redis/error_text.hpp"
 #include "server/redis/local_commands.hpp"
 #include "server/redis/query_in_log.hpp"
+#include "server/replica/fail_all.hpp"
 
 namespace proa::server {
 
@@ -65,6 +66,8 @@ void ClientConnection::on_readable() {
 void ClientConnection::receive() {
   if (input_ended_) return;
   session_.active_at = session_.server->runtime->now();
+  if (replies_.empty() && !request_ && unread_bytes() == 0)
+    pipeline_start_ = replies_.next_number();
   std::span<std::byte> space = received_.space();
   if (!receives_much_) space = space.first(std::min(space.size(), kReceiveChunkBytes));
   const auto arrived = stream_->read_some(space);
@@ -327,10 +330,12 @@ void ClientConnection::allow_giving_back(Read& read) {
 void ClientConnection::submit_batches() {
   Replica& replica = *session_.server->replica;
   end_combining();
+  const std::optional<Error> refusal = refusal_of_batches();
   if (!writes_.empty()) {
     // The client's next command must find the memory that these writes free.
     writes_.back().catches_up = session_.server->is_out_of_memory();
-    replica.write(std::exchange(writes_, {}));
+    std::vector<Write> batch = std::exchange(writes_, {});
+    refusal ? fail_all(batch, *refusal) : replica.write(std::move(batch));
   }
   if (reads_await_room_) {
     if (replies_await_room()) return;
@@ -338,7 +343,9 @@ void ClientConnection::submit_batches() {
   }
   // The replica answers batches of reads in any order, so it gets one at a time.
   const bool has_reads = in_flight(Route::read) > reads_.size();
-  if (!reads_.empty() && !has_reads) replica.read(std::exchange(reads_, {}));
+  if (reads_.empty() || has_reads) return;
+  std::vector<Read> batch = std::exchange(reads_, {});
+  refusal ? fail_all(batch, *refusal) : replica.read(std::move(batch));
 }
 
 // ---- Replies ----
@@ -383,6 +390,7 @@ void ClientConnection::on_reply(std::uint64_t number, Result<kv::Reply> reply) {
   PROA_ASSERT(in_flight(route) > 0);
   --in_flight(route);
   if (route == Route::write || route == Route::logged_read) end_write(expected, reply);
+  if (!reply) note_failure(number, reply.error());
   kv::Reply answer =
       reply ? std::move(*reply)
             : kv::Reply{kv::Refusal{route == Route::write ? error_text_of_write(reply.error())
@@ -413,6 +421,7 @@ void ClientConnection::flush_later() {
 
 void ClientConnection::flush() {
   if (!stream_.is_open()) return;
+  if (first_has_failed_ || no_leader_ != nullptr) follow_failures();
   outbox_.exempt_short_replies(may_store_short_replies());
   const std::size_t unsent_max = session_.server->options.unsent_bytes_max;
   do {

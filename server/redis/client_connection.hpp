@@ -132,6 +132,13 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void write_replies();
   void count_memory();
 
+  // In client_failures.cpp.
+  void note_failure(std::uint64_t number, const Error& error);
+  std::optional<Error> refusal_of_batches();
+  bool has_waiting_requests();
+  void follow_failures();
+  bool has_unrefused_write();
+
   // In client_long_work.cpp.
   static constexpr std::size_t kLongReplyBytes = std::size_t{32} << 10;
   bool may_begin(bool ClientConnection::* waits, void (ClientConnection::*resume)());
@@ -182,6 +189,10 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool client_is_gone_ = false;          ///< replies cannot be sent and are dropped
   bool flush_is_scheduled_ = false;
   bool silence_is_watched_ = false;  ///< or was logged; see watch_silence()
+
+  std::uint64_t pipeline_start_ = 0;       ///< number of the first reply since all were answered
+  bool first_has_failed_ = false;          ///< that reply is an error that has not left yet
+  std::unique_ptr<Error> no_leader_ = {};  ///< of a command that further requests waited behind
 
   bool awaits_delivery_ = false;     ///< see end_once_delivered()
   std::size_t discarded_bytes_ = 0;  ///< input since finish()

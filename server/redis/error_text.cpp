@@ -45,4 +45,13 @@ std::string error_text_of_read(const Error& error) {
   return text_of_refusal(error);
 }
 
+bool asks_to_repeat(std::string_view error_text) {
+  return error_text.starts_with("CLUSTERDOWN ") || error_text.starts_with("TRYAGAIN ");
+}
+
+std::string error_text_of_pipeline(std::string_view error_text) {
+  return "TIMEOUT outcome unknown: later writes of this pipeline may happen; this command was" +
+         std::string{error_text.substr(error_text.find(' '))};
+}
+
 }  // namespace proa::server

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 
 #include "proa/base/bytes.hpp"
 #include "proa/base/error.hpp"
@@ -17,11 +18,15 @@ inline std::string shown(ByteView word) {
   return std::string{text_of(word).substr(0, kShownBytesMax)};
 }
 
-/// The error reply for a failed write. Client libraries decide by its first word. They repeat a
-/// command after CLUSTERDOWN, TRYAGAIN and MISCONF, so these are for writes that were not executed.
-/// They do not repeat it after TIMEOUT, which is for writes that may have been executed.
+/// The error reply for a failed write. Clients decide by its first word. CLUSTERDOWN, TRYAGAIN and
+/// MISCONF are for writes that were not executed, TIMEOUT for those that may have been.
 std::string error_text_of_write(const Error& error);
 /// The same for a read, which can always be repeated.
 std::string error_text_of_read(const Error& error);
+
+/// Whether some client libraries repeat a command by themselves after this error.
+bool asks_to_repeat(std::string_view error_text);
+/// Replaces such an error of a pipeline's first command, if the pipeline must not be repeated.
+std::string error_text_of_pipeline(std::string_view error_text);
 
 }  // namespace proa::server

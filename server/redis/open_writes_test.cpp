@@ -63,7 +63,8 @@ TEST_F(ManyOpenWrites, AreNotLimitedWhileThereIsNoLeader) {
   fill();
   std::size_t open =
       OpenWrites::kWritesMax + 1000 - FakeReplica::commands_of(replica->writes.back());
-  replica->writes.back().done(refused(Errc::not_leader, "no leader is known"));
+  replica->now.leader = Server{.id = {"n2"}};  // or the rest of this pipeline would be refused
+  replica->writes.back().done(refused(Errc::not_leader, "the leader cannot be reached"));
   replica->writes.pop_back();
   settle();
   EXPECT_EQ(replica->open_commands(), open);

@@ -1,0 +1,60 @@
+#include <utility>
+
+#include "server/redis/client_connection.hpp"
+#include "server/redis/error_text.hpp"
+
+// What an error of the cluster means for the rest of a pipeline. go-redis sends a whole pipeline
+// again if its first reply is CLUSTERDOWN or TRYAGAIN, or if its replies take more than 5 s.
+// Neither may happen while a write of that pipeline can still be executed.
+
+namespace proa::server {
+namespace {
+
+/// nullptr unless the reply is known and asks the client to repeat the command.
+kv::Refusal* repeatable_refusal(ExpectedReply& expected) {
+  auto* const refusal = std::get_if<kv::Refusal>(std::get_if<kv::Reply>(&expected.reply));
+  return refusal != nullptr && asks_to_repeat(refusal->text) ? refusal : nullptr;
+}
+
+}  // namespace
+
+void ClientConnection::note_failure(std::uint64_t number, const Error& error) {
+  const bool lacks_leader = error.code == Errc::not_leader;
+  if (lacks_leader && error.outcome == Outcome::not_executed && no_leader_ == nullptr)
+    no_leader_ = std::make_unique<Error>(error);
+  // After a failed WATCH, EXEC executes nothing.
+  if (number == pipeline_start_ && replies_.at(number).route != Route::server)
+    first_has_failed_ = true;
+}
+
+/// The requests that waited behind a command do not wait for a leader a second time.
+std::optional<Error> ClientConnection::refusal_of_batches() {
+  if (no_leader_ != nullptr && session_.server->replica->status().leader) no_leader_.reset();
+  return no_leader_ == nullptr ? std::nullopt : std::optional{*no_leader_};
+}
+
+bool ClientConnection::has_waiting_requests() {
+  return !is_finishing_ && (request_ || has_further_input());
+}
+
+/// Runs before the replies leave.
+void ClientConnection::follow_failures() {
+  submit_batches();
+  if (has_waiting_requests() && wait_is_over()) handle_requests();
+  const bool goes_on = has_waiting_requests();
+  if (!goes_on) no_leader_.reset();
+  if (!std::exchange(first_has_failed_, false)) return;
+  kv::Refusal* const first = repeatable_refusal(replies_.at(pipeline_start_));
+  if (first != nullptr && (goes_on || has_unrefused_write()))
+    first->text = error_text_of_pipeline(first->text);
+}
+
+bool ClientConnection::has_unrefused_write() {
+  for (std::uint64_t number = pipeline_start_; number < replies_.next_number(); ++number) {
+    ExpectedReply& expected = replies_.at(number);
+    if (expected.route == Route::write && repeatable_refusal(expected) == nullptr) return true;
+  }
+  return false;
+}
+
+}  // namespace proa::server
