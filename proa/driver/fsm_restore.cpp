@@ -65,7 +65,16 @@ Result<void> put_back(Fsm& fsm, StateBefore& before, LogIndex applied) {
   return fsm.restore(before.kept, applied);
 }
 
-/// Reports the progress, and keeps the first error.
+/// The store may be the user's. A start takes every error but io_error for damage.
+Error as_error_of_store(Error error) {
+  const bool lasts = error.code == Errc::corrupt || error.code == Errc::snapshot_not_found ||
+                     error.code == Errc::unsupported_protocol;
+  if (!lasts) error.code = Errc::io_error;
+  return error;
+}
+
+/// Reports the progress, and keeps the first error. An early end is one: the state machine may take
+/// it for the end of its state.
 class CountedSource final : public ByteSource {
  public:
   CountedSource(const OpenSnapshot& snapshot, OnProgress on_progress)
@@ -76,7 +85,7 @@ class CountedSource final : public ByteSource {
   }
   Result<std::size_t> read(std::span<std::byte> buffer) override {
     return noting_exception(result_, "read a snapshot", [&] {
-      Result<std::size_t> bytes = inner_.read(buffer);
+      Result<std::size_t> bytes = read_checked(buffer);
       if (bytes) count(*bytes);
       if (!bytes && result_) result_ = fail(bytes.error());
       return bytes;
@@ -87,12 +96,20 @@ class CountedSource final : public ByteSource {
     constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
     std::vector<std::byte> ignored(kChunkBytes);
     while (result_ && work_.done < work_.total) {
-      if (const auto bytes = read(ignored); bytes && *bytes == 0) return;
+      if (!read(ignored)) return;
     }
   }
   const Result<void>& result() const { return result_; }
 
  private:
+  Result<std::size_t> read_checked(std::span<std::byte> buffer) {
+    Result<std::size_t> bytes = inner_.read(buffer);
+    if (!bytes) return fail(as_error_of_store(std::move(bytes).error()));
+    if (*bytes > 0 || buffer.empty() || work_.total <= work_.done) return bytes;
+    return fail(Errc::io_error, "the snapshot store gave only " + std::to_string(work_.done) +
+                                    " of the " + std::to_string(work_.total) +
+                                    " bytes of a snapshot; check that store");
+  }
   void count(std::size_t bytes) {
     work_.done += bytes;
     if (on_progress_) on_progress_(work_);
@@ -124,7 +141,10 @@ Attempt try_restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progre
 
 Result<OpenSnapshot> open_for(const Fsm& fsm, const SnapshotStore& snapshots,
                               const std::string& id) {
-  return fsm.restore_detects_damage() ? snapshots.open_with_late_check(id) : snapshots.open(id);
+  Result<OpenSnapshot> snapshot =
+      fsm.restore_detects_damage() ? snapshots.open_with_late_check(id) : snapshots.open(id);
+  if (!snapshot) return fail(as_error_of_store(std::move(snapshot).error()));
+  return snapshot;
 }
 
 Result<void> restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progress) {
