@@ -132,7 +132,10 @@ void UserRestore::on_refused(const core::RestoreOrder& order, const std::string&
     return around_.turn.stop_after(std::move(why));
   }
   const bool needs_one = around_.core.view().snapshot.index != LogIndex{};
-  const Result<bool> removed = take_back(*parts_.snapshots, id, needs_one);
+  // The snapshot may be intact and readable later, and then it is better than none.
+  const bool keeps_one = why.code == Errc::io_error && !parts_.snapshots->allows_late_removal();
+  const Result<bool> removed = keeps_one ? remove_refused(*parts_.snapshots, id, needs_one)
+                                         : take_back(*parts_.snapshots, id, needs_one);
   if (removed && *removed) {
     return around_.turn.step(core::RestoreEnded{.id = order.id, .error = std::move(why)});
   }

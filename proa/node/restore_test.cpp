@@ -277,6 +277,30 @@ TEST_F(ABackup, ThatIsRefusedAndHasReplacedTheOnlySnapshotStopsTheServer) {
   EXPECT_NE(why->detail.find("Keep two snapshots"), std::string::npos) << why->detail;
 }
 
+TEST_F(ABackup, ThatCannotBeOpenedOnceStaysIfItHasReplacedTheOnlySnapshot) {
+  struct FailsOnce final : SnapshotStore {
+    Result<void> open() override { return {}; }
+    Result<std::unique_ptr<SnapshotSink>> create(const SnapshotMeta& meta) override {
+      return inner.create(meta);
+    }
+    Result<std::vector<SnapshotMeta>> list() const override { return inner.list(); }
+    Result<OpenSnapshot> open(const std::string& id) const override {
+      return std::exchange(fails, false) ? fail(Errc::io_error, "try later") : inner.open(id);
+    }
+    Result<void> remove(const std::string& id) override { return inner.remove(id); }
+    MemorySnapshotStore inner{1};
+    mutable bool fails = true;
+  };
+  nodes["a"].snapshots = std::make_shared<FailsOnce>();
+  found("a");
+  write("x");
+  ASSERT_TRUE(await(nodes["a"].raft->snapshot()));
+  EXPECT_EQ(await(restore("a", "backup")).error().outcome, Outcome::unknown);
+  stop("a");
+  start("a");
+  EXPECT_TRUE(all_hold("backup"));
+}
+
 TEST_F(ABackup, ThatIsRefusedLeavesTheOnlySnapshotOfAFileStore) {
   const auto disk = std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1);
   nodes["a"].snapshots = std::make_shared<FileSnapshotStore>(

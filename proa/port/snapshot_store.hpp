@@ -35,10 +35,11 @@ class SnapshotSink {
 
 struct OpenSnapshot {
   SnapshotMeta meta = {};
-  std::unique_ptr<ByteSource> state = {};
+  std::unique_ptr<ByteSource> state = {};  ///< gives `meta.size` bytes
 };
 
-/// Stores snapshots of the state machine. Blocking. Threads: open before all others; then any lane.
+/// Stores snapshots of the state machine. Keep two or more, unless allows_late_removal is true: the
+/// newest may be refused and removed. Blocking. Threads: open before all others; then any lane.
 class SnapshotStore {
  public:
   virtual ~SnapshotStore() = default;
