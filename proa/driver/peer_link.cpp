@@ -8,7 +8,6 @@
 #include "proa/driver/lane_task.hpp"
 #include "proa/driver/log.hpp"
 #include "proa/driver/read_entries.hpp"
-#include "proa/wire/entry_codec.hpp"
 
 namespace proa::driver {
 namespace {
@@ -48,7 +47,8 @@ bool PeerLink::transmit(Channel channel, Request request, Outstanding outstandin
 /// Replies and failures come in the order of the requests.
 void PeerLink::on_reply(Channel channel, Result<Reply> reply) {
   if (peer_ == nullptr) return;  // close() has stepped the failure
-  PROA_ASSERT(!outstanding(channel).empty());
+  const bool done_runs_once_and_after_send = !outstanding(channel).empty();  // see Peer::send
+  PROA_ASSERT(done_runs_once_and_after_send);
   const Outstanding request = std::move(outstanding(channel).front());
   outstanding(channel).pop_front();
   if (request.ends_burst) on_burst_end();
@@ -163,8 +163,10 @@ LogIndex PeerLink::send_burst(const core::SendEntries& entries, const EntryView&
     wait_for_room(entries.generation);
     return sent_up_to.index;
   }
-  if (sent_up_to != entries.prev || outstanding(Channel::append).size() > kEmptyAppendsMax) {
-    outstanding(Channel::append).back().ends_burst = true;
+  // A transport may have completed the requests during a later call of send.
+  auto& open = outstanding(Channel::append);
+  if (!open.empty() && (sent_up_to != entries.prev || open.size() > kEmptyAppendsMax)) {
+    open.back().ends_burst = true;
     ++bursts_;
   }
   around_.turn.step(
@@ -211,7 +213,7 @@ void PeerLink::on_read(const core::SendEntries& entries, Result<EntryView> view)
   if (peer_ == nullptr || reads_ != entries.generation) return;
   reads_.reset();
   if (view) {
-    unsent_ = wire::with_encoded_form(*std::move(view));
+    unsent_ = *std::move(view);
     return send_unsent(entries);
   }
   if (view.error().code != Errc::log_not_found) {

@@ -73,6 +73,20 @@ TEST_F(DriverWithoutCache, FillsTheWindowAgainBeforeAWholeBurstIsAnswered) {
   EXPECT_EQ(journal.take(), "append11..11>c flush");
 }
 
+TEST_F(DriverWithLargeCache, GoesOnIfALaterSendFailsTheRequestsOfTheSameBurst) {
+  become_leader();
+  accept_append("c");
+  settle();
+  ScriptedPeer& to_c = *transport->peers["c"];
+  to_c.window = 1;
+  to_c.fails_when_full = true;
+  propose(2, large_command());
+  settle();
+  ASSERT_TRUE(to_c.append.empty());
+  run_until([&] { return !to_c.append.empty(); });
+  EXPECT_EQ(word_for(to_c.append.front().request), "append3..3");
+}
+
 TEST_F(DriverWithLargeCache, ProbesWithOneRequest) {
   become_leader();
   commit_without_c(*this, 3, large_command());

@@ -1,5 +1,9 @@
 #include "proa/driver/read_entries.hpp"
 
+#include <utility>
+
+#include "proa/wire/entry_codec.hpp"
+
 namespace proa::driver {
 
 Result<EntryView> read_entries(const LogStore& logs, IndexRange range, std::size_t bytes_max) {
@@ -8,8 +12,8 @@ Result<EntryView> read_entries(const LogStore& logs, IndexRange range, std::size
     return fail(Errc::log_not_found, "a read of " + logs.log_name() + " did not begin with entry " +
                                          to_string(range.first) + ", as LogStore::read must");
   }
-  if (range.last < entries.last_index()) return entries.sub(range);
-  return entries;
+  if (range.last < entries.last_index()) entries = entries.sub(range);
+  return wire::with_encoded_form(std::move(entries));
 }
 
 }  // namespace proa::driver

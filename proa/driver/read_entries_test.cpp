@@ -33,6 +33,16 @@ TEST(ReadEntries, DropsEntriesBeyondTheRange) {
   EXPECT_EQ(read_3_to_5(entries_at(3, {1, 1, 1, 1})).value().last_index(), LogIndex{5});
 }
 
+// The limits for the bytes that are read ahead and applied at once would not hold.
+TEST(ReadEntries, EncodesEntriesThatTheStoreKeepsInItsOwnForm) {
+  const std::string command(1000, 'x');
+  const Entry plain{.index = {3}, .term = {1}, .data = view_of(command)};
+  const auto block = std::make_shared<EntryBlock>(EntryBlock{.entries = {plain}, .owners = {}});
+  const EntryView read = read_3_to_5(EntryView{block}).value();
+  EXPECT_GT(read.encoded_bytes(), command.size());
+  EXPECT_TRUE(same_entry(read.front(), plain));
+}
+
 TEST(ReadEntries, RefusesAnotherBeginning) {
   for (const EntryView& returned : {EntryView{}, entries_at(2, {1, 1}), entries_at(4, {1})}) {
     const Result<EntryView> read = read_3_to_5(returned);

@@ -71,6 +71,7 @@ class ScriptedPeer final : public Peer {
   };
   std::deque<Snapshot> snapshots;
   std::size_t window = 16;
+  bool fails_when_full = false;  ///< the waiting requests, inside send
   Fn<void()> writable;
   std::size_t drops = 0;  ///< calls of drop_connection
 
@@ -138,7 +139,12 @@ inline void ScriptedPeer::send_snapshot(const InstallSnapshotRequest& request,
 
 inline bool ScriptedPeer::send(Channel channel, const Request& request, Respond& done) {
   auto& waiting = channel == Channel::control ? control : append;
-  if (waiting.size() >= window) return false;
+  if (waiting.size() >= window) {
+    if (!fails_when_full) return false;
+    for (Waiting& one : std::exchange(waiting, {}))
+      one.done(fail(Errc::peer_unreachable, "full"));
+    return false;
+  }
   waiting.push_back({.request = request, .done = std::move(done)});
   transport_.note(word_for(request) + ">" + name_);
   return true;

@@ -32,8 +32,9 @@ class TransportEvents {
                            Respond respond) = 0;
 };
 
-/// Sends requests to one other server. On each channel replies come in the order of the requests.
-/// Threads: the loop.
+/// Sends requests to one other server. On each channel the requests arrive in their order, and so
+/// do the replies. Proa has no timer for a request or a snapshot, so the peer must fail one that
+/// makes no progress for some seconds. Threads: the loop.
 class Peer {
  public:
   virtual ~Peer() = default;  ///< runs every waiting callback with an error
