@@ -267,7 +267,10 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
     bootstrap_.reset();
     follow_data();
   });
-  PROA_TRY(std::move(started));
+  if (!started) {  // Raft closes the port if it stops
+    Result<Error> why = raft_->stopped().within(std::chrono::seconds{1}).get();
+    return why ? fail(*std::move(why)) : started;
+  }
   follow_configuration();
   replica_ = RaftReplica::create({.runtime = runtime_,
                                   .raft = raft_.get(),

@@ -57,6 +57,18 @@ class DamagedLog(unittest.TestCase):
         self.expect_refusal()
         self.assertIn("the recovery accepts that", self.recover())
 
+    def test_damage_that_the_first_read_finds_is_the_reported_error(self) -> None:
+        self.cluster.start_all()
+        client = self.cluster.client(self.cluster.wait_leader())
+        while len(list(self.data.glob("log/*.wal"))) < 3:
+            self.assertEqual(client("SET", "k", "x" * 1_000_000), "OK")
+        self.assertEqual(self.cluster.stop("n1"), 0)
+        with self.segment.open("r+b") as file:
+            file.seek(self.place)
+            file.write(b"T")
+        for _ in range(10):  # Raft stops before or after the server has opened its port
+            self.expect_refusal("hint: replace this server")
+
     def test_a_segment_that_is_cut_short_is_refused(self) -> None:
         os.truncate(self.segment, self.place // 4096 * 4096)
         self.expect_refusal()
