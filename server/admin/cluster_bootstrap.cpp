@@ -353,9 +353,10 @@ Result<void> ClusterBootstrap::accept_configuration(const Configuration& configu
                                                to_string(options_.cluster));
   }
   PROA_TRY(validate(configuration));
-  PROA_TRY(store_->persist_configuration(configuration));
-  configuration_ = configuration;
-  return {};
+  Result<void> stored = store_->persist_configuration(configuration);
+  if (stored) configuration_ = configuration;
+  if (!stored) finish(fail(stored.error()));  // the stores refuse another attempt
+  return stored;
 }
 
 void ClusterBootstrap::on_configuration_answer(std::size_t which,

@@ -25,12 +25,14 @@ struct Disk {
   std::optional<Configuration> configuration = {};
   bool done = false;
   bool joining = false;
+  bool fails = false;
 };
 
 struct DiskStore final : BootstrapStore {
   explicit DiskStore(Disk& on) : disk(on) {}
   Result<void> persist_configuration(const Configuration& configuration) override {
     EXPECT_FALSE(disk.configuration.has_value());
+    if (disk.fails) return fail(Errc::io_error, "EIO");
     disk.configuration = configuration;
     return {};
   }
@@ -154,6 +156,19 @@ TEST_F(BootstrapOfThree, WaitsForTheLastServerAndGivesAllTheSameConfiguration) {
   EXPECT_FALSE(disks["n1"].configuration);
   EXPECT_NE(processes["n1"].bootstrap->waits_for().find("n3 (h3:1:"), std::string::npos);
   start("n3");
+  run_for(5s);
+  expect_one_cluster();
+}
+
+TEST_F(BootstrapOfThree, EndsAtAServerWhoseDiskFailsAndGoesOnAfterItsRestart) {
+  disks["n2"].fails = true;
+  for (const ListedServer& listed : cluster)
+    start(listed.name);
+  run_for(5s);
+  EXPECT_EQ(processes["n2"].ended.value().error().detail, "EIO");
+  stop("n2");
+  disks["n2"].fails = false;
+  start("n2");
   run_for(5s);
   expect_one_cluster();
 }
