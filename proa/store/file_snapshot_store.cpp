@@ -2,20 +2,18 @@
 
 #include <algorithm>
 #include <charconv>
-#include <tuple>
 
 #include "proa/base/checksum.hpp"
 #include "proa/base/detail/noted_exception.hpp"
 #include "proa/store/detail/directory.hpp"
-#include "proa/store/detail/snapshot_meta_json.hpp"
+#include "proa/store/detail/snapshot_folder.hpp"
 
 namespace proa {
 namespace {
 
-constexpr std::string_view kUnfinished = ".tmp";
-constexpr const char* kMetaName = "meta.json";
-constexpr const char* kStateName = "state.bin";
-constexpr std::uint64_t kMetaBytesMax = std::uint64_t{64} << 20;
+using store::kMetaName;
+using store::kStateName;
+
 constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
 /// The log is written during a snapshot, and may wait at the disk for each write of the sink.
 constexpr std::size_t kWriteBytes = std::size_t{256} << 10;
@@ -27,12 +25,6 @@ std::uint64_t copy_sync_bytes(std::uint64_t bytes, Duration took) {
   using Store = FileSnapshotStore;
   const auto fitting = (Store::kCopySyncTime * bytes) / std::max(took, Duration{1});
   return std::clamp<std::uint64_t>(fitting, Store::kSyncBytes, Store::kCopySyncBytesMax);
-}
-
-bool is_unfinished(const std::string& name) { return name.ends_with(kUnfinished); }
-
-bool newer(const SnapshotMeta& a, const SnapshotMeta& b) {
-  return std::tie(a.last, a.id) > std::tie(b.last, b.id);
 }
 
 /// The first time that is later than those in the ids with this prefix. The id decides which of
@@ -97,136 +89,15 @@ Result<std::uint64_t> crc_of(const File& file) {
 
 }  // namespace
 
-/// The directory of all snapshots. The store and its sinks share it.
-class FileSnapshotStore::Folder {
- public:
-  Folder(std::shared_ptr<FileSystem> files, const std::string& directory,
-         FileSnapshotOptions options)
-      : files_(std::move(files)),
-        root_(store::join(directory, "snapshots")),
-        options_(std::move(options)) {}
-
-  FileSystem& files() { return *files_; }
-  const std::string& root() const { return root_; }
-  FileSnapshotOptions& options() { return options_; }
-  std::string path(const std::string& name) const { return store::join(root_, name); }
-
-  /// Fails now, and not at the first snapshot, if the directory is not writable. The file has the
-  /// name that hashicorp/raft uses for the same check.
-  Result<void> probe() {
-    const std::string probe = path("permTest");
-    PROA_TRY(files_->open(probe, OpenMode::create));
-    return files_->remove(probe);
-  }
-
-  Result<void> remove_unfinished() {
-    PROA_TRY(const auto entries, files_->list(root_));
-    for (const DirectoryEntry& entry : entries) {
-      if (entry.is_directory && is_unfinished(entry.name)) PROA_TRY(remove(entry.name));
-    }
-    return {};
-  }
-
-  /// Leaves what is not ours: the target of a link, and other files with their directory.
-  Result<void> remove(const std::string& name) {
-    if (files_->is_link(path(name))) return files_->remove(path(name));
-    PROA_TRY(const auto entries, files_->list(path(name)));
-    const auto is_ours = [](const DirectoryEntry& entry) {
-      return entry.name == kMetaName || entry.name == kStateName;
-    };
-    for (const DirectoryEntry& entry : entries) {
-      const std::string file = store::join(path(name), entry.name);
-      if (entry.name == kMetaName) PROA_TRY(files_->remove(file));
-      if (entry.name == kStateName) PROA_TRY(store::remove_large_file(*files_, file));
-    }
-    return std::ranges::all_of(entries, is_ours) ? files_->remove(path(name)) : Result<void>{};
-  }
-
-  Result<store::MetaFile> read_meta(const std::string& name) const {
-    const std::string meta_path = store::join(path(name), kMetaName);
-    PROA_TRY(const auto file, files_->open(meta_path, OpenMode::read));
-    PROA_TRY(const std::uint64_t size, file->size());
-    if (size > kMetaBytesMax)
-      return fail(Errc::corrupt, meta_path + ": larger than 64 MiB; the snapshot cannot be used");
-    std::string text(size, '\0');
-    PROA_TRY(const std::size_t count,
-             file->read_at(0, std::as_writable_bytes(std::span<char>{text})));
-    text.resize(count);
-    auto meta = store::decode_meta(text);
-    if (!meta) meta.error().detail = meta_path + ": " + meta.error().detail;
-    return meta;
-  }
-
-  Result<void> write_meta(const std::string& name, const store::MetaFile& meta) {
-    PROA_TRY(const auto file, files_->open(store::join(path(name), kMetaName), OpenMode::create));
-    PROA_TRY(file->truncate(0));
-    PROA_TRY(file->write_at(0, view_of(store::encode_meta(meta))));
-    return file->sync();
-  }
-
-  /// All finished snapshots with a valid meta.json, newest first. An I/O error is returned and not
-  /// taken for damage: the log may need this snapshot, and the next try may read it.
-  /// `misnamed` gets those whose directory has another name than their id, such as copies. They
-  /// cannot be opened, and must not count for `retain`.
-  Result<std::vector<SnapshotMeta>> list_all(std::vector<SnapshotMeta>* misnamed = nullptr) const {
-    PROA_TRY(const auto entries, files_->list(root_));
-    std::vector<SnapshotMeta> metas;
-    for (const DirectoryEntry& entry : entries) {
-      if (!entry.is_directory || is_unfinished(entry.name)) continue;
-      if (entry.name == "lost+found") continue;  // of a mount; only root may look into it
-      PROA_TRY(const bool there, files_->exists(store::join(path(entry.name), kMetaName)));
-      if (!there) continue;
-      auto meta = read_meta(entry.name);
-      if (!meta && meta.error().code == Errc::io_error) {
-        // Another thread may have removed it as an old one.
-        if (files_->exists(path(entry.name)).value_or(true)) return fail(std::move(meta).error());
-      }
-      if (!meta) continue;
-      if (meta->meta.id == entry.name) {
-        metas.push_back(std::move(meta->meta));
-      } else if (misnamed != nullptr) {
-        misnamed->push_back(std::move(meta->meta));
-      }
-    }
-    std::sort(metas.begin(), metas.end(), newer);
-    return metas;
-  }
-
-  /// The new name is synced before a file is removed: after a crash a snapshot with its old name
-  /// and without meta.json would never be removed.
-  Result<void> remove_finished(const std::string& id) {
-    const std::string unfinished = id + std::string(kUnfinished);
-    PROA_TRY(files_->rename(path(id), path(unfinished)));
-    PROA_TRY(files_->sync_directory(root_));
-    return remove(unfinished);
-  }
-
-  /// Removes the oldest of list_all() beyond `retain`.
-  Result<void> remove_old(const std::vector<SnapshotMeta>& stored) {
-    for (std::size_t i = options_.retain; i < stored.size(); ++i)
-      PROA_TRY(remove_finished(stored[i].id));
-    return {};
-  }
-
-  bool is_name(const std::string& id) const {
-    return !id.empty() && id.find('/') == std::string::npos;
-  }
-
- private:
-  std::shared_ptr<FileSystem> files_;
-  std::string root_;
-  FileSnapshotOptions options_;
-};
-
 /// Writes and syncs in the order of hashicorp/raft's FileSnapshotSink, and also syncs the
 /// snapshot's own directory before the rename.
 class FileSnapshotStore::Sink final : public SnapshotSink {
  public:
   Sink(std::shared_ptr<Folder> folder, SnapshotMeta meta, std::uint64_t copy_bytes)
       : folder_(std::move(folder)), file_{.meta = std::move(meta)}, copy_bytes_(copy_bytes) {
-    unfinished_ = file_.meta.id + std::string(kUnfinished);
+    unfinished_ = store::unfinished_name(file_.meta.id);
   }
-  ~Sink() override { (void)cancel(); }  // the next open removes the rest
+  ~Sink() override { (void)cancel(); }  // the next create removes the rest
 
   Result<void> begin() {
     PROA_TRY(folder_->files().create_directories(folder_->path(unfinished_)));
@@ -258,7 +129,7 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
     if (std::exchange(ended_, true)) return {};
     if (auto published = publish(); !published) {
       state_.reset();
-      (void)folder_->remove(unfinished_);  // report the first error
+      (void)folder_->discard(unfinished_);  // report the first error
       return published;
     }
     keeps_old_ = true;
@@ -268,7 +139,7 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
   Result<void> cancel() override {
     if (std::exchange(ended_, true)) return {};
     state_.reset();
-    return folder_->remove(unfinished_);
+    return folder_->discard(unfinished_);
   }
 
   const std::string& id() const override { return file_.meta.id; }
@@ -384,6 +255,7 @@ Result<std::unique_ptr<SnapshotSink>> FileSnapshotStore::create(const SnapshotMe
   }
   // A crash may have left one too many. The new snapshot may need its space, or fit without it.
   (void)folder_->remove_old(stored);
+  folder_->remove_leftovers();
   std::int64_t milliseconds = milliseconds_after(stored, prefix);
   if (auto& clock = folder_->options().unix_milliseconds)
     milliseconds = std::max(milliseconds, clock());
@@ -391,8 +263,8 @@ Result<std::unique_ptr<SnapshotSink>> FileSnapshotStore::create(const SnapshotMe
     named.id = prefix + std::to_string(milliseconds);
     const std::string path = folder_->path(named.id);
     PROA_TRY(const bool finished, folder_->files().exists(path));
-    PROA_TRY(const bool unfinished, folder_->files().exists(path + std::string(kUnfinished)));
-    taken = finished || unfinished;
+    PROA_TRY(const bool unfinished, folder_->files().exists(store::unfinished_name(path)));
+    taken = finished || unfinished || folder_->is_leftover(store::unfinished_name(named.id));
   }
   auto sink = std::make_unique<Sink>(folder_, std::move(named), meta.size);
   PROA_TRY(sink->begin());
@@ -403,7 +275,8 @@ Result<std::vector<SnapshotMeta>> FileSnapshotStore::list() const {
   std::vector<SnapshotMeta> misnamed;
   PROA_TRY(auto metas, folder_->list_all(&misnamed));
   // The server has state, and its start then names the id that it cannot find.
-  if (metas.empty() && !misnamed.empty()) metas.push_back(std::ranges::min(misnamed, newer));
+  if (metas.empty() && !misnamed.empty())
+    metas.push_back(std::ranges::min(misnamed, store::is_newer));
   metas.resize(std::min(metas.size(), folder_->options().retain));
   return metas;
 }
@@ -419,7 +292,7 @@ Result<OpenSnapshot> FileSnapshotStore::open_with_late_check(const std::string& 
 Result<OpenSnapshot> FileSnapshotStore::open_state(const std::string& id,
                                                    std::uint64_t late_check_bytes_min) const {
   PROA_TRY(const bool there, folder_->files().exists(folder_->path(id)));
-  if (!there || !folder_->is_name(id)) {
+  if (!there || !Folder::is_name(id)) {
     return fail(Errc::snapshot_not_found, folder_->root() + ": no snapshot " + id);
   }
   PROA_TRY(const store::MetaFile meta, folder_->read_meta(id));
@@ -445,7 +318,7 @@ Result<OpenSnapshot> FileSnapshotStore::open_state(const std::string& id,
 
 Result<void> FileSnapshotStore::remove(const std::string& id) {
   PROA_TRY(const bool there, folder_->files().exists(folder_->path(id)));
-  if (!there || !folder_->is_name(id)) {
+  if (!there || !Folder::is_name(id)) {
     return fail(Errc::snapshot_not_found, folder_->root() + ": no snapshot " + id);
   }
   return folder_->remove_finished(id);
