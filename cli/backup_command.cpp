@@ -109,7 +109,6 @@ Result<BackupMeta> back_up(AdminClient& client, const std::string& path, Duratio
     progress.add(bytes.size());
   }
   PROA_TRY(file.finish());
-  PROA_TRY(BackupReader::open(path));  // as it is on the disk
   return meta;
 }
 

@@ -121,10 +121,13 @@ Result<void> BackupWriter::sync() {
 Result<void> BackupWriter::finish() {
   PROA_TRY(write(view_of(footer(crc_))));
   PROA_TRY(sync());
+  PROA_TRY(BackupReader::open(unfinished(path_)));
   PROA_TRY(check_is_free(path_));
   if (std::rename(unfinished(path_).c_str(), path_.c_str()) != 0) return failed("create", path_);
   file_.reset();
-  return sync_name(path_);
+  Result<void> synced = sync_name(path_);
+  if (!synced) ::unlink(path_.c_str());  // the next attempt needs the name
+  return synced;
 }
 
 // ---- Reading ----
@@ -175,6 +178,7 @@ Result<void> BackupReader::check() {
     PROA_TRY(read(kPieceBytes));
   std::array<char, 100> buffer{};
   const std::size_t count = std::fread(buffer.data(), 1, buffer.size(), file_.get());
+  if (std::ferror(file_.get()) != 0) return failed("read", path_);
   if (std::string_view{buffer.data(), count} != footer(crc_))
     return damaged(path_, "its checksum does not match");
   if (std::fseek(file_.get(), begin, SEEK_SET) != 0) return failed("read", path_);

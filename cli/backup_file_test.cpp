@@ -33,9 +33,17 @@ TEST_F(BackupFile, TakesOverTheFileOfAnInterruptedBackupButNotOfARunningOne) {
 
 TEST_F(BackupFile, ReplacesNoFileThatHasAppearedMeanwhile) {
   BackupWriter writer = create().value();
+  EXPECT_TRUE(writer.begin({}));
   std::ofstream{path} << "x";
   EXPECT_FALSE(writer.finish());
   EXPECT_EQ(fs::file_size(path), 1U);
+}
+
+TEST_F(BackupFile, GetsNoNameUnlessItCanBeReadBack) {
+  BackupWriter writer = create().value();
+  EXPECT_TRUE(writer.begin({.bytes = 1000}));
+  EXPECT_EQ(writer.finish().error().code, Errc::corrupt);
+  EXPECT_FALSE(fs::exists(path));
 }
 
 TEST_F(BackupFile, ReplacesNoLinkThatLeadsNowhere) {
