@@ -16,6 +16,7 @@
 #include "tests/redis/campaign_restores.hpp"
 #include "tests/redis/client_history.hpp"
 #include "tests/redis/expiring_key_model.hpp"
+#include "tests/redis/repetition_check.hpp"
 #include "tests/redis/requests.hpp"
 #include "tests/redis/sim_client.hpp"
 #include "tests/redis/sim_service.hpp"
@@ -221,9 +222,13 @@ class Campaign {
     send(
         client, server, requests,
         [this, client, pipeline = std::move(pipeline), position = std::size_t{0},
+         check = RepetitionCheck{gap},
          seen = std::int64_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
           const Operation& operation = pipeline[position].operation;
           check_order(operation, reply, seen);
+          if (!check.holds(operation, reply, now()))
+            cluster_.invariants().violated("a pipeline may be repeated, but a write got " +
+                                           reply->text);
           answered(operation, reply);
           if (++position == pipeline.size()) think(client);
         },
