@@ -66,6 +66,7 @@ void ClientConnection::on_readable() {
 void ClientConnection::receive() {
   if (input_ended_) return;
   session_.active_at = session_.server->runtime->now();
+  no_leader_.reset();
   if (replies_.empty() && !request_ && unread_bytes() == 0)
     pipeline_start_ = replies_.next_number();
   std::span<std::byte> space = received_.space();

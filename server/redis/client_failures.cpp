@@ -22,12 +22,11 @@ void ClientConnection::note_failure(std::uint64_t number, const Error& error) {
   const bool lacks_leader = error.code == Errc::not_leader;
   if (lacks_leader && error.outcome == Outcome::not_executed && no_leader_ == nullptr)
     no_leader_ = std::make_unique<Error>(error);
-  // After a failed WATCH, EXEC executes nothing.
-  if (number == pipeline_start_ && replies_.at(number).route != Route::server)
-    first_has_failed_ = true;
+  if (number == pipeline_start_) first_has_failed_ = true;
 }
 
-/// The requests that waited behind a command do not wait for a leader a second time.
+/// Requests that were received and have waited behind a command do not wait for a leader a second
+/// time. The next receive() ends this: what is still in the socket may be new.
 std::optional<Error> ClientConnection::refusal_of_batches() {
   if (no_leader_ != nullptr && session_.server->replica->status().leader) no_leader_.reset();
   return no_leader_ == nullptr ? std::nullopt : std::optional{*no_leader_};
@@ -39,8 +38,10 @@ bool ClientConnection::has_waiting_requests() {
 
 /// Runs before the replies leave.
 void ClientConnection::follow_failures() {
-  submit_batches();
-  if (has_waiting_requests() && wait_is_over()) handle_requests();
+  if (has_waiting_requests()) {
+    submit_batches();
+    if (wait_is_over()) handle_requests();
+  }
   const bool goes_on = has_waiting_requests();
   if (!goes_on) no_leader_.reset();
   if (!std::exchange(first_has_failed_, false)) return;

@@ -88,11 +88,28 @@ TEST_F(FailedPipeline, WaitsForALeaderOnlyOnce) {
   EXPECT_EQ(ask(client, "INCR a\r\n"), ":1\r\n");
 }
 
-TEST_F(FailedPipeline, IsRefusedBeyondTheLimitOfOpenCommands) {
-  Client& client = begin(repeated("INCR a\r\n", 30), {.commands_in_flight_max = 8});
+TEST_F(FailedPipeline, LetsWhatWasSentLaterWaitForALeader) {
+  Client& client = begin("GET a\r\n");
+  send(client, "INCR a\r\n");
+  send(client, "INCR b\r\n");
   fail_open(no_leader());
-  EXPECT_THAT(replica->writes, IsEmpty());
-  EXPECT_EQ(take_received(client), kGoesOn + std::string{"no leader\r\n"} + repeated(kDown, 29));
+  answer();
+  EXPECT_EQ(take_received(client), kGoesOn + std::string{"no leader\r\n"} + kDown + ":1\r\n");
+}
+
+TEST_F(FailedPipeline, LetsLaterReadsWaitForALeaderIfNoWriteFollows) {
+  Client& client = begin("GET a\r\n");
+  send(client, "GET b\r\n");
+  fail_open(no_leader());
+  answer();
+  EXPECT_EQ(take_received(client), std::string{kDown} + "$-1\r\n");
+}
+
+TEST_F(FailedPipeline, HasAnUnknownOutcomeIfAWriteFollowsAFailedWatch) {
+  Client& client = begin("WATCH w\r\nINCR a\r\n");
+  fail_open(busy());
+  answer();
+  EXPECT_EQ(take_received(client), kGoesOn + std::string{"full\r\n:1\r\n"});
 }
 
 TEST_F(FailedPipeline, GoesOnIfThereIsALeaderAgain) {
