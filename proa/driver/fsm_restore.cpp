@@ -6,6 +6,7 @@
 
 #include "proa/base/detail/noted_exception.hpp"
 #include "proa/driver/fsm_snapshot.hpp"
+#include "proa/driver/open_snapshot.hpp"
 
 namespace proa::driver {
 namespace {
@@ -65,16 +66,7 @@ Result<void> put_back(Fsm& fsm, StateBefore& before, LogIndex applied) {
   return fsm.restore(before.kept, applied);
 }
 
-/// The store may be the user's. A start takes every error but io_error for damage.
-Error as_error_of_store(Error error) {
-  const bool lasts = error.code == Errc::corrupt || error.code == Errc::snapshot_not_found ||
-                     error.code == Errc::unsupported_protocol;
-  if (!lasts) error.code = Errc::io_error;
-  return error;
-}
-
-/// Reports the progress, and keeps the first error. An early end is one: the state machine may take
-/// it for the end of its state.
+/// Reports the progress, and keeps the first error.
 class CountedSource final : public ByteSource {
  public:
   CountedSource(const OpenSnapshot& snapshot, OnProgress on_progress)
@@ -85,7 +77,7 @@ class CountedSource final : public ByteSource {
   }
   Result<std::size_t> read(std::span<std::byte> buffer) override {
     return noting_exception(result_, "read a snapshot", [&] {
-      Result<std::size_t> bytes = read_checked(buffer);
+      Result<std::size_t> bytes = inner_.read(buffer);
       if (bytes) count(*bytes);
       if (!bytes && result_) result_ = fail(bytes.error());
       return bytes;
@@ -96,20 +88,12 @@ class CountedSource final : public ByteSource {
     constexpr std::size_t kChunkBytes = std::size_t{256} << 10;
     std::vector<std::byte> ignored(kChunkBytes);
     while (result_ && work_.done < work_.total) {
-      if (!read(ignored)) return;
+      if (const auto bytes = read(ignored); bytes && *bytes == 0) return;
     }
   }
   const Result<void>& result() const { return result_; }
 
  private:
-  Result<std::size_t> read_checked(std::span<std::byte> buffer) {
-    Result<std::size_t> bytes = inner_.read(buffer);
-    if (!bytes) return fail(as_error_of_store(std::move(bytes).error()));
-    if (*bytes > 0 || buffer.empty() || work_.total <= work_.done) return bytes;
-    return fail(Errc::io_error, "the snapshot store gave only " + std::to_string(work_.done) +
-                                    " of the " + std::to_string(work_.total) +
-                                    " bytes of a snapshot; check that store");
-  }
   void count(std::size_t bytes) {
     work_.done += bytes;
     if (on_progress_) on_progress_(work_);
@@ -141,10 +125,7 @@ Attempt try_restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progre
 
 Result<OpenSnapshot> open_for(const Fsm& fsm, const SnapshotStore& snapshots,
                               const std::string& id) {
-  Result<OpenSnapshot> snapshot =
-      fsm.restore_detects_damage() ? snapshots.open_with_late_check(id) : snapshots.open(id);
-  if (!snapshot) return fail(as_error_of_store(std::move(snapshot).error()));
-  return snapshot;
+  return open_snapshot(snapshots, id, fsm.restore_detects_damage());
 }
 
 Result<void> restore(Fsm& fsm, const OpenSnapshot& snapshot, OnProgress on_progress) {

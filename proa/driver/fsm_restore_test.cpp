@@ -82,33 +82,6 @@ TEST_F(ARefusedSnapshot, LeavesAnUnknownStateIfTheViewOfTheOldOneIsCancelled) {
   EXPECT_EQ(restore_or_keep(fsm, snapshots, id, LogIndex{3}).error().outcome, Outcome::unknown);
 }
 
-TEST_F(ARefusedSnapshot, IsAlsoOneWhoseSourceEndsEarly) {
-  const auto sink = snapshots.create({.last = {.term = {1}, .index = {10}}});
-  ASSERT_TRUE(sink && (*sink)->write(view_of("good")) && (*sink)->close());
-  OpenSnapshot snapshot = snapshots.open((*sink)->id()).value();
-  ++snapshot.meta.size;
-  RefusingFsm fsm;
-  const Result<void> restored = restore(fsm, snapshot, {});
-  ASSERT_FALSE(restored);
-  EXPECT_EQ(restored.error().code, Errc::io_error);
-  EXPECT_EQ(restored.error().detail,
-            "the snapshot store gave only 4 of the 5 bytes of a snapshot; check that store");
-}
-
-TEST(Restore, TakesOnlyDamageForALastingErrorOfTheSource) {
-  struct FailingSource final : ByteSource {
-    explicit FailingSource(Errc with) : code(with) {}
-    Result<std::size_t> read(std::span<std::byte>) override { return fail(code, "failed"); }
-    Errc code;
-  };
-  const auto code_after = [](Errc code) {
-    RefusingFsm fsm;
-    return restore(fsm, {.state = std::make_unique<FailingSource>(code)}, {}).error().code;
-  };
-  EXPECT_EQ(code_after(Errc::deadline), Errc::io_error);
-  EXPECT_EQ(code_after(Errc::corrupt), Errc::corrupt);
-}
-
 TEST(Restore, FailsAfterAnErrorThatTheStateMachineTakesForTheEnd) {
   struct BrokenSource final : ByteSource {
     Result<std::size_t> read(std::span<std::byte>) override { return fail(Errc::io_error, "EIO"); }

@@ -5,6 +5,7 @@
 #include "proa/base/guarded.hpp"
 #include "proa/driver/lane_task.hpp"
 #include "proa/driver/log.hpp"
+#include "proa/driver/open_snapshot.hpp"
 
 namespace proa::driver {
 namespace {
@@ -16,8 +17,7 @@ Result<OpenSnapshot> open_newest(const SnapshotStore& store, LogIndex end_min, b
   PROA_TRY(const std::vector<SnapshotMeta> stored, store.list());
   for (const SnapshotMeta& meta : stored) {
     if (meta.last.index < end_min) continue;
-    Result<OpenSnapshot> snapshot =
-        checks_first ? store.open(meta.id) : store.open_with_late_check(meta.id);
+    Result<OpenSnapshot> snapshot = open_snapshot(store, meta.id, !checks_first);
     if (snapshot) return snapshot;
     failures += "\n  " + meta.id + ": " + to_string(snapshot.error());
   }

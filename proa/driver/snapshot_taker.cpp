@@ -6,6 +6,7 @@
 #include "proa/driver/errors.hpp"
 #include "proa/driver/fsm_snapshot.hpp"
 #include "proa/driver/log.hpp"
+#include "proa/driver/open_snapshot.hpp"
 
 namespace proa::driver {
 namespace {
@@ -20,9 +21,9 @@ constexpr std::uint64_t kSpreadSteps = 8;
 constexpr Duration kRetryPause = std::chrono::seconds{5};
 
 Result<OpenSnapshot> open_in(const SnapshotStore& snapshots, const std::string& id) {
-  if (!id.empty()) return snapshots.open(id);
+  if (!id.empty()) return open_snapshot(snapshots, id);
   PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
-  if (!stored.empty()) return snapshots.open(stored.front().id);
+  if (!stored.empty()) return open_snapshot(snapshots, stored.front().id);
   return refused(Errc::snapshot_not_found, "this server has no snapshot; take one first");
 }
 

@@ -212,7 +212,7 @@ TEST_F(OwnStorage, NeverGetsASnapshotThatTheLogIsCommittedWithout) {
   EXPECT_EQ(create().error().code, Errc::corrupt) << "it has that state already";
   database = own;
   snapshots->removes = false;
-  EXPECT_EQ(create().error().code, Errc::corrupt);
+  EXPECT_EQ(create().error().code, Errc::io_error);
   snapshots->removes = true;
   run_and_add(1);
   EXPECT_EQ(database.total, 4);

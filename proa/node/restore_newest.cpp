@@ -7,6 +7,7 @@
 #include "proa/driver/fsm_call.hpp"
 #include "proa/driver/fsm_restore.hpp"
 #include "proa/driver/log.hpp"
+#include "proa/driver/open_snapshot.hpp"
 #include "proa/driver/read_entries.hpp"
 #include "proa/model/damage_advice.hpp"
 #include "proa/model/replaced_log.hpp"
@@ -51,7 +52,7 @@ Result<void> remove_abandoned(const Fsm& fsm, SnapshotStore& snapshots, Logger& 
     if (fsm.durable_index() == meta.last.index)
       return fail(Errc::corrupt, what + ", but the state machine has restored it" + kDamageAdvice);
     if (const Result<void> removed = snapshots.remove(meta.id); !removed)
-      return fail(Errc::corrupt, what + ": " + removed.error().detail + "; remove that snapshot");
+      return fail(Errc::io_error, what + ": " + removed.error().detail + "; remove that snapshot");
     driver::log(logger, LogLevel::warn, what + ", so it is removed");
   }
   return {};
@@ -68,8 +69,8 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
     // The gap behind this snapshot would look like damage.
     if (code == Errc::unsupported_protocol && next(meta.last.index) < log.entries.first) break;
     const bool is_needed = was_touched || fsm.durable_index() < meta.last.index;
-    Result<OpenSnapshot> snapshot =
-        is_needed ? driver::open_for(fsm, snapshots, meta.id) : snapshots.open(meta.id);
+    Result<OpenSnapshot> snapshot = is_needed ? driver::open_for(fsm, snapshots, meta.id)
+                                              : driver::open_snapshot(snapshots, meta.id);
     Result<void> restored;
     if (!snapshot) {
       restored = fail(snapshot.error());

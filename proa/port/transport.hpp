@@ -34,7 +34,8 @@ class TransportEvents {
 
 /// Sends requests to one other server. On each channel the requests arrive in their order, and so
 /// do the replies. Proa has no timer for a request or a snapshot, so the peer must fail one that
-/// makes no progress for some seconds. Threads: the loop.
+/// makes no progress for some seconds. The reply to a snapshot comes after its restore, which may
+/// take minutes. Threads: the loop.
 class Peer {
  public:
   virtual ~Peer() = default;  ///< runs every waiting callback with an error

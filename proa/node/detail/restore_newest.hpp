@@ -12,8 +12,8 @@
 namespace proa {
 
 /// Removes the newest snapshot if the log has gone on without it and is committed in a later term.
-/// It is left from a restore that failed, and would replace acknowledged entries. Errors: corrupt,
-/// if it cannot be removed, or if the state machine has restored it to its own storage.
+/// It is left from a restore that failed, and would replace acknowledged entries. Errors: io_error,
+/// if it cannot be removed; corrupt, if the state machine has restored it to its own storage.
 Result<void> remove_abandoned(const Fsm& fsm, SnapshotStore& snapshots, Logger& logger,
                               const LogSummary& log);
 
