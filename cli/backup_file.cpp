@@ -56,6 +56,13 @@ Result<void> sync_name(const std::string& path) {
   return synced;
 }
 
+/// The file must be closed: on an SMB share its lock refuses other readers.
+Result<void> sync_and_read_back(const std::string& path) {
+  PROA_TRY(sync_name(path));
+  PROA_TRY(BackupReader::open(path));
+  return {};
+}
+
 }  // namespace
 
 // ---- Writing ----
@@ -121,13 +128,12 @@ Result<void> BackupWriter::sync() {
 Result<void> BackupWriter::finish() {
   PROA_TRY(write(view_of(footer(crc_))));
   PROA_TRY(sync());
-  PROA_TRY(BackupReader::open(unfinished(path_)));
   PROA_TRY(check_is_free(path_));
   if (std::rename(unfinished(path_).c_str(), path_.c_str()) != 0) return failed("create", path_);
   file_.reset();
-  Result<void> synced = sync_name(path_);
-  if (!synced) ::unlink(path_.c_str());  // the next attempt needs the name
-  return synced;
+  Result<void> checked = sync_and_read_back(path_);
+  if (!checked) ::unlink(path_.c_str());  // the next attempt needs the name
+  return checked;
 }
 
 // ---- Reading ----

@@ -19,7 +19,7 @@ struct BackupMeta {
 };
 
 /// Writes a backup: lines of text with a BackupMeta, the state, and a line with the CRC-32C of
-/// everything before it. The file appears under its name once it is durable and was read back.
+/// everything before it. The file appears under its name once it is complete and durable.
 /// Threads: one.
 class BackupWriter {
  public:
@@ -31,7 +31,7 @@ class BackupWriter {
 
   Result<void> begin(const BackupMeta& meta);  ///< once, before write()
   Result<void> write(ByteView bytes);
-  Result<void> finish();
+  Result<void> finish();  ///< reads the file back; leaves none after an error
 
  private:
   BackupWriter() = default;

@@ -39,7 +39,7 @@ TEST_F(BackupFile, ReplacesNoFileThatHasAppearedMeanwhile) {
   EXPECT_EQ(fs::file_size(path), 1U);
 }
 
-TEST_F(BackupFile, GetsNoNameUnlessItCanBeReadBack) {
+TEST_F(BackupFile, DoesNotStayUnlessItCanBeReadBack) {
   BackupWriter writer = create().value();
   EXPECT_TRUE(writer.begin({.bytes = 1000}));
   EXPECT_EQ(writer.finish().error().code, Errc::corrupt);
