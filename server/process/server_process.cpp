@@ -393,8 +393,9 @@ void ServerProcess::correct_membership(const Configuration& members) {
     if (has_moved) logger_->log(LogLevel::info, "the cluster knows the new address");
     if (!is_new) return;
     if (auto stored = data_->persist_done(); !stored) {
+      logger_->log(LogLevel::error,
+                   "cannot persist that this server is a member: " + stored.error().detail);
       // It would go on asking for a vote, also after an operator has demoted it.
-      stored.error().detail = "cannot store that this server is a member: " + stored.error().detail;
       return (*failed_)(std::move(stored).error());
     }
     logger_->log(LogLevel::info, joins ? "this server has caught up and is a voter"
