@@ -5,7 +5,7 @@
 
 // What an error of the cluster means for the rest of a pipeline. go-redis sends a whole pipeline
 // again if its first reply is CLUSTERDOWN or TRYAGAIN, or if its replies take more than 5 s.
-// Neither may happen while a write of that pipeline can still be executed.
+// A write of the first attempt that is still executed would then happen twice.
 
 namespace proa::server {
 namespace {
