@@ -8,7 +8,6 @@ namespace proa::server {
 namespace {
 
 using ::testing::EndsWith;
-using ::testing::IsEmpty;
 using ::testing::StartsWith;
 
 constexpr const char* kDown = "-CLUSTERDOWN not executed: no leader\r\n";
