@@ -19,8 +19,8 @@ struct BackupMeta {
 };
 
 /// Writes a backup: lines of text with a BackupMeta, the state, and a line with the CRC-32C of
-/// everything before it. The file appears under its name once it is complete and durable.
-/// Threads: one.
+/// everything before it. The file appears under its name once it is complete and durable. Threads:
+/// one.
 class BackupWriter {
  public:
   /// Errors: invalid_config, the file exists; busy, another backup writes it; io_error.

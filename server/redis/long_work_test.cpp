@@ -223,7 +223,9 @@ TEST_F(ManyBusyClients, DoNotHideATransactionFromAWatchThatFails) {
     std::exchange(replica->reads, {}).at(0).done(refused(Errc::not_leader, "no leader"));
   });
   answer_all();
-  EXPECT_TRUE(received(0).ends_with("not executed: no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n"));
+  EXPECT_EQ(received(0),
+            "-TIMEOUT outcome unknown: later writes of this pipeline may happen; this command was "
+            "not executed: no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
 }
 
 TEST_F(ManyBusyClients, KeepAPauseThatBeginsWhileTheyWait) {

@@ -299,8 +299,9 @@ TEST_F(TransactionTest, IsNotExecutedAfterAWatchThatFailed) {
     one.done(refused(Errc::not_leader, "no leader"));
   settle();
   answer();
-  EXPECT_TRUE(
-      take_received(client).ends_with("not executed: no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n"));
+  EXPECT_EQ(take_received(client),
+            "-TIMEOUT outcome unknown: later writes of this pipeline may happen; this command was "
+            "not executed: no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
   EXPECT_EQ(ask(client, "MULTI\r\nINCR a\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
 }
 

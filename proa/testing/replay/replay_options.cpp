@@ -41,14 +41,14 @@ std::string command_line() {
   return text.empty() ? " <this program>" : text;
 }
 
-std::string text_of(const char* variable) {
+std::string value_of(const char* variable) {
   const char* text = std::getenv(variable);
   return text == nullptr ? "" : text;
 }
 
 /// Nothing if the variable is not set or empty.
 Result<std::optional<std::uint64_t>> number_of(const char* variable) {
-  const std::string text = text_of(variable);
+  const std::string text = value_of(variable);
   if (text.empty()) return std::optional<std::uint64_t>{};
   const char* const end = text.data() + text.size();
   std::uint64_t number = 0;
@@ -66,7 +66,7 @@ ReplayOptions replay_options() {
   if (!seed || !attempts) return {.refusal = (seed ? attempts : seed).error().detail};
   return {.seed = *seed,
           .shrink_attempts = static_cast<std::size_t>(attempts->value_or(0)),
-          .tape = text_of(kTape),
+          .tape = value_of(kTape),
           .trace = std::getenv(kTrace) != nullptr};
 }
 
