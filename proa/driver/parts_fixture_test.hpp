@@ -52,8 +52,8 @@ struct PartsOfADriver : ::testing::Test {
   }
 
   /// Runs the loop and the lanes for a millisecond, then ends the turn.
-  void settle() {
-    const Instant until = scheduler.now() + std::chrono::milliseconds{1};
+  void settle(Duration time = std::chrono::milliseconds{1}) {
+    const Instant until = scheduler.now() + time;
     scheduler.at(until, 0, [] {});
     while (scheduler.now() < until && scheduler.run_next()) {
     }

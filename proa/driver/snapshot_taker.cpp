@@ -19,6 +19,9 @@ constexpr std::uint64_t kStepsPerLog = 64;
 constexpr std::uint64_t kSpreadSteps = 8;
 /// After a failure, unless a caller asks. Each attempt may write until the disk is full.
 constexpr Duration kRetryPause = std::chrono::seconds{5};
+/// A store that can read no snapshot would get one after the other. So the pause after a
+/// replacement is so many times as long as the replacement took, and at least kRetryPause.
+constexpr int kPausePerReplacement = 10;
 
 Result<OpenSnapshot> open_in(const SnapshotStore& snapshots, const std::string& id) {
   if (!id.empty()) return open_snapshot(snapshots, id);
@@ -174,7 +177,8 @@ void SnapshotTaker::replace_newest() {
 void SnapshotTaker::start_next() {
   if (waits_for_log_ != nullptr) return write_if_durable(current_point_());
   if (busy_ || (!due_ && !replaces_ && waiting_.empty())) return;
-  if (waiting_.empty() && parts_.runtime->now() < retry_at_) return;
+  const Instant earliest = due_ ? retry_at_ : std::max(retry_at_, replace_at_);
+  if (waiting_.empty() && parts_.runtime->now() < earliest) return;
   const SnapshotPoint point = current_point_();
   const bool has_news = replaces_ || point.newest.index < point.applied.index;
   if (has_news) return point.has_configuration() ? begin(point.newest) : void();
@@ -253,7 +257,11 @@ void SnapshotTaker::write(std::shared_ptr<Job> job) {
 void SnapshotTaker::on_written(const Job& job) {
   around_.applier.resume();  // write_to may have written nothing
   if (!job.written) return finish(fail(job.written.error()));
-  needs_replacement_ = false;
+  if (std::exchange(needs_replacement_, false)) {
+    const Instant now = parts_.runtime->now();
+    const Duration pause = std::max(kRetryPause, kPausePerReplacement * (now - job.begun));
+    replace_at_ = now + std::min(pause, config_.snapshot_interval);
+  }
   replaces_ = false;  // requests that came meanwhile were about older snapshots
   due_ = job.meta.last.index < too_old();  // so were the checks of the log's size
   due_step_ = random_.below(2 * kSpreadSteps);

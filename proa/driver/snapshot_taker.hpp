@@ -64,6 +64,7 @@ class SnapshotTaker {
   /// Errors: nothing_new_to_snapshot, busy, those of Fsm::snapshot and Snapshot::write_to.
   void take(Promise<SnapshotMeta> promise);
   /// No stored snapshot can be sent to a peer: takes another one even if nothing was applied since.
+  /// A pause follows each such snapshot.
   void replace_newest();
   bool replaces_newest() const { return replaces_; }
   /// Opens a stored snapshot for a caller: `id`, or the newest one if that is empty.
@@ -115,6 +116,7 @@ class SnapshotTaker {
   std::uint64_t newest_opening_ = 0;
   std::uint64_t unchecked_bytes_ = 0;  ///< appended since the last check of the log's size
   Instant retry_at_ = {};
+  Instant replace_at_ = {};  ///< replace_newest() begins no snapshot earlier
   std::shared_ptr<Guarded<Instant>> cancel_at_ =
       std::make_shared<Guarded<Instant>>(Instant::never());
   bool due_ = false;

@@ -1,5 +1,5 @@
-// Goal: a stop does not wait for a long snapshot that only a threshold has asked for. Method: the
-// snapshot lane is blocked from before the snapshot until some time after the stop.
+// Goal: a stop does not wait for a long snapshot that only a threshold has asked for, and snapshots
+// that replace unreadable ones have pauses. Method: the snapshot lane is blocked for a while.
 
 #include "proa/driver/snapshot_taker.hpp"
 
@@ -77,6 +77,36 @@ TEST_F(StopDuringASnapshot, LetsItEndIfDamageWasFoundMeanwhile) {
   begin(1h);
   taker.replace_newest();
   EXPECT_EQ(stored_after_stop(), 1U);
+}
+
+struct UnreadableSnapshots : StopDuringASnapshot {
+  UnreadableSnapshots() { taker.reload({.snapshot_interval = 2min, .snapshot_threshold = 8192}); }
+  /// Asks once a second, as a leader does for a peer.
+  Duration pause_after_one_that(Duration takes) {
+    taker.replace_newest();
+    begin(takes);
+    while (taker.busy())
+      settle();
+    const Instant stored = scheduler.now();
+    while (!taker.busy()) {
+      settle(1s);
+      taker.replace_newest();
+      taker.start_next();
+    }
+    return scheduler.now() - stored;
+  }
+};
+
+TEST_F(UnreadableSnapshots, AreReplacedAgainAfterFiveSeconds) {
+  EXPECT_EQ(pause_after_one_that(10ms), 5s);
+}
+
+TEST_F(UnreadableSnapshots, AreReplacedAgainAfterTenTimesAsLongAsThatTook) {
+  EXPECT_EQ(pause_after_one_that(2950ms), 30s);
+}
+
+TEST_F(UnreadableSnapshots, AreReplacedOnceInEachInterval) {
+  EXPECT_EQ(pause_after_one_that(1min), 2min);
 }
 
 }  // namespace
