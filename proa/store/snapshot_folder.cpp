@@ -18,8 +18,10 @@ bool is_unfinished(const std::string& name) { return name.ends_with(store::unfin
 
 }  // namespace
 
+/// Of two with the same end, the ids differ only in their times. A longer number is a later time.
 bool store::is_newer(const SnapshotMeta& a, const SnapshotMeta& b) {
-  return std::tie(a.last, a.id) > std::tie(b.last, b.id);
+  return std::forward_as_tuple(a.last, a.id.size(), a.id) >
+         std::forward_as_tuple(b.last, b.id.size(), b.id);
 }
 
 FileSnapshotStore::Folder::Folder(std::shared_ptr<FileSystem> files, const std::string& directory,
