@@ -31,6 +31,10 @@ Result<Configuration> read_peers_json(const std::string& path) {
   PosixFileSystem files;
   PROA_TRY(const auto file, files.open(path, OpenMode::read));
   PROA_TRY(const std::uint64_t size, file->size());
+  if (size == 0) {
+    return refused(Errc::invalid_config,
+                   path + " is empty or no regular file; write the list of servers to a file");
+  }
   if (size > kBytesMax) {
     return refused(Errc::invalid_config, path + " has " + std::to_string(size) +
                                              " bytes, a list of servers at most " +

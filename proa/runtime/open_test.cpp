@@ -319,6 +319,7 @@ TEST(PeersJsonFile, IsReadFromDisk) {
   ASSERT_TRUE(configuration) << to_string(configuration.error());
   EXPECT_EQ(configuration->servers, (std::vector<Server>{{.id = {"a"}, .address = {"a:1"}}}));
   EXPECT_THAT(read_peers_json(directory / "typo").error().detail, HasSubstr("typo"));
+  EXPECT_THAT(read_peers_json("/dev/null").error().detail, HasSubstr("no regular file"));
 }
 
 TEST(Open, DoesNotBootstrapAServerThatJoins) {

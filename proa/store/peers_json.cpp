@@ -1,5 +1,6 @@
 #include "proa/store/peers_json.hpp"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <string>
 #include <utility>
@@ -15,6 +16,17 @@ Failure invalid(const std::string& what) {
   return refused(
       Errc::invalid_config,
       "peers.json: " + what + R"(; write [{"id": "n1", "address": "10.0.0.1:7401"}, ...])");
+}
+
+Result<json::value> parse(std::string_view text) {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  json::parser parser;
+  boost::system::error_code error;
+  const std::size_t taken = parser.write(text.data(), text.size(), error);
+  if (!error) return parser.release();
+  const auto line = std::ranges::count(text.substr(0, taken), '\n') + 1;
+  return invalid("not valid JSON in line " + std::to_string(line) + ": " + error.message());
 }
 
 std::string text_of(const json::string& text) { return {text.data(), text.size()}; }
@@ -47,9 +59,7 @@ Result<Server> server_of(const json::value& value) {
 }  // namespace
 
 Result<Configuration> parse_peers_json(std::string_view text) {
-  boost::system::error_code error;
-  const json::value parsed = json::parse({text.data(), text.size()}, error);
-  if (error) return invalid("not valid JSON: " + error.message());
+  PROA_TRY(const json::value parsed, parse(text));
   if (!parsed.is_array() && !parsed.is_null()) return invalid("not a list of servers");
   Configuration configuration;
   if (parsed.is_array()) {

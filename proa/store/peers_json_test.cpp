@@ -39,6 +39,11 @@ TEST(PeersJson, MayListAddressesOnly) {
   EXPECT_EQ(configuration->servers, expected);
 }
 
+TEST(PeersJson, MayBeSavedAsOnWindows) {
+  EXPECT_EQ(parse_peers_json("\xEF\xBB\xBF[\r\n\"a:1\"\r\n]\r\n").value(),
+            parse_peers_json(R"(["a:1"])").value());
+}
+
 TEST(PeersJson, IsRefusedWithTheReason) {
   const auto says = [](std::string_view text) {
     const auto configuration = parse_peers_json(text);
@@ -50,6 +55,8 @@ TEST(PeersJson, IsRefusedWithTheReason) {
   EXPECT_THAT(says("null"), HasSubstr("voter"));
   EXPECT_THAT(says("[]"), HasSubstr("voter"));
   EXPECT_THAT(says(""), HasSubstr("not valid JSON"));
+  EXPECT_THAT(says("[\n\"a:1\",\n]\n"), HasSubstr("not valid JSON in line 3"));
+  EXPECT_THAT(says("[\"a:1\"]\n[]"), HasSubstr("not valid JSON in line 2"));
   EXPECT_THAT(says(R"({"id": "a"})"), HasSubstr("not a list"));
   EXPECT_THAT(says("[7]"), HasSubstr("neither an object nor an address"));
   EXPECT_THAT(says(R"([{"id": 7, "address": "a:1"}])"), HasSubstr("id is not a text"));
