@@ -257,7 +257,8 @@ Result<std::unique_ptr<FileLock>> PosixFileSystem::lock(const std::string& path)
   const bool failed =
       ::ftruncate(fd.get(), 0) != 0 || ::pwrite(fd.get(), holder.data(), holder.size(), 0) < 0;
   // Only a message needs the holder, and a server must start on a full disk.
-  if (failed && errno != ENOSPC && errno != EDQUOT) return file_failure("write", path, errno);
+  if (failed && errno != ENOSPC && errno != EDQUOT && errno != EINTR)
+    return file_failure("write", path, errno);
   return std::make_unique<PosixFileLock>(std::move(fd));
 }
 
