@@ -90,6 +90,7 @@ Result<core::StoredState> recover(const RaftParts& parts) {
   PROA_TRY(restored.log, parts.logs->open());
   PROA_TRY(driver::check_log(*parts.stable, restored.log));
   PROA_TRY(parts.snapshots->open());
+  PROA_TRY(warn_of_unlisted(*parts.snapshots, *parts.config.logger));
   PROA_TRY(remove_abandoned(*parts.fsm, *parts.snapshots, *parts.config.logger, restored.log));
   PROA_TRY(restored.snapshot, snapshot_of(parts, restored));
   if (restored.snapshot) {

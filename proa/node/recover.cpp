@@ -111,6 +111,7 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
   PROA_TRY(const LogSummary log, stores.logs.open());
   PROA_TRY(core::check(log));
   PROA_TRY(driver::check_log(stores.stable, log));
+  PROA_TRY(warn_of_unlisted(stores.snapshots, *config.logger));
   PROA_TRY(remove_abandoned(guarded, stores.snapshots, *config.logger, log));
   PROA_TRY(const std::optional<SnapshotMeta> snapshot,
            restore_newest(guarded, stores.snapshots, *config.logger, log.log));

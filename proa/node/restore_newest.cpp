@@ -40,6 +40,13 @@ Result<void> restore_logged(Fsm& fsm, const OpenSnapshot& snapshot, Logger& logg
 
 }  // namespace
 
+Result<void> warn_of_unlisted(const SnapshotStore& snapshots, Logger& logger) {
+  PROA_TRY(const std::vector<std::string> unlisted, snapshots.unlisted());
+  for (const std::string& why : unlisted)
+    driver::log(logger, LogLevel::warn, "a snapshot is not used: " + why);
+  return {};
+}
+
 Result<void> remove_abandoned(const Fsm& fsm, SnapshotStore& snapshots, Logger& logger,
                               const LogSummary& log) {
   const LogIndex committed = std::min(log.commit_hint, log.log.entries.last);

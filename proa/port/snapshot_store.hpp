@@ -66,6 +66,8 @@ class SnapshotStore {
   /// close_and_keep_old, opens the snapshot while the sink lives, and calls close after a restore
   /// that succeeds. After a refusal or a stop, any thread may destroy the sink.
   virtual bool allows_late_removal() const { return false; }
+  /// Names each snapshot that list() leaves out as damaged, with the damage. A start logs them.
+  virtual Result<std::vector<std::string>> unlisted() const { return std::vector<std::string>{}; }
 };
 
 }  // namespace proa

@@ -272,13 +272,19 @@ Result<std::unique_ptr<SnapshotSink>> FileSnapshotStore::create(const SnapshotMe
 }
 
 Result<std::vector<SnapshotMeta>> FileSnapshotStore::list() const {
-  std::vector<SnapshotMeta> misnamed;
-  PROA_TRY(auto metas, folder_->list_all(&misnamed));
+  Folder::Skipped skipped;
+  PROA_TRY(auto metas, folder_->list_all(&skipped));
   // The server has state, and its start then names the id that it cannot find.
-  if (metas.empty() && !misnamed.empty())
-    metas.push_back(std::ranges::min(misnamed, store::is_newer));
+  if (metas.empty() && !skipped.misnamed.empty())
+    metas.push_back(std::ranges::min(skipped.misnamed, store::is_newer));
   metas.resize(std::min(metas.size(), folder_->options().retain));
   return metas;
+}
+
+Result<std::vector<std::string>> FileSnapshotStore::unlisted() const {
+  Folder::Skipped skipped;
+  PROA_TRY(folder_->list_all(&skipped));
+  return std::move(skipped.damaged);
 }
 
 Result<OpenSnapshot> FileSnapshotStore::open(const std::string& id) const {

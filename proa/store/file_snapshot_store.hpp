@@ -47,6 +47,7 @@ class FileSnapshotStore final : public SnapshotStore {
   /// At most `retain`, without those whose meta.json is damaged. One whose directory has another
   /// name than its id is listed only if there is no other, and cannot be opened.
   Result<std::vector<SnapshotMeta>> list() const override;
+  Result<std::vector<std::string>> unlisted() const override;
   /// Reads the whole state once to check it. Errors: snapshot_not_found, corrupt.
   Result<OpenSnapshot> open(const std::string& id) const override;
   Result<OpenSnapshot> open_with_late_check(const std::string& id) const override;

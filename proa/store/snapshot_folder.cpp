@@ -68,25 +68,30 @@ Result<void> FileSnapshotStore::Folder::write_meta(const std::string& name,
   return file->sync();
 }
 
-Result<std::vector<SnapshotMeta>> FileSnapshotStore::Folder::list_all(
-    std::vector<SnapshotMeta>* misnamed) const {
+Result<std::vector<SnapshotMeta>> FileSnapshotStore::Folder::list_all(Skipped* skipped) const {
   PROA_TRY(const auto entries, files_->list(root_));
   std::vector<SnapshotMeta> metas;
   for (const DirectoryEntry& entry : entries) {
     if (!entry.is_directory || is_unfinished(entry.name)) continue;
     if (entry.name == "lost+found") continue;  // of a mount; only root may look into it
     PROA_TRY(const bool there, files_->exists(store::join(path(entry.name), kMetaName)));
-    if (!there) continue;
+    if (!there) {
+      PROA_TRY(const bool has_state, files_->exists(store::join(path(entry.name), kStateName)));
+      if (has_state && skipped != nullptr)
+        skipped->damaged.push_back(path(entry.name) + " has no " + kMetaName);
+      continue;
+    }
     auto meta = read_meta(entry.name);
     if (!meta && meta.error().code == Errc::io_error) {
       // Another thread may have removed it as an old one.
       if (files_->exists(path(entry.name)).value_or(true)) return fail(std::move(meta).error());
     }
-    if (!meta) continue;
-    if (meta->meta.id == entry.name) {
+    if (meta && meta->meta.id == entry.name) {
       metas.push_back(std::move(meta->meta));
-    } else if (misnamed != nullptr) {
-      misnamed->push_back(std::move(meta->meta));
+    } else if (meta && skipped != nullptr) {
+      skipped->misnamed.push_back(std::move(meta->meta));
+    } else if (skipped != nullptr) {
+      skipped->damaged.push_back(std::move(meta).error().detail);
     }
   }
   std::sort(metas.begin(), metas.end(), store::is_newer);

@@ -156,7 +156,9 @@ Result<StoredState> inspect_storage(const std::shared_ptr<FileSystem>& files,
   StoredState state;
   PROA_TRY(const bool has_snapshots, files->exists(store::join(directory, "snapshots")));
   if (has_snapshots) {
-    PROA_TRY(const auto snapshots, FileSnapshotStore(files, directory, {}).list());
+    const FileSnapshotStore stored{files, directory, {}};
+    PROA_TRY(state.unlisted_snapshots, stored.unlisted());
+    PROA_TRY(const auto snapshots, stored.list());
     if (!snapshots.empty()) {
       state.last = snapshots.front().last;
       state.members = snapshots.front().configuration.configuration;

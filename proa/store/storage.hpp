@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "proa/port/file_system.hpp"
 #include "proa/port/stable_store.hpp"
@@ -35,6 +36,7 @@ Result<Storage> open_storage(const std::shared_ptr<FileSystem>& files, const std
 struct StoredState {
   LogPosition last = {};
   Configuration members = {};  ///< the newest that is stored; empty if there is none
+  std::vector<std::string> unlisted_snapshots = {};  ///< see SnapshotStore::unlisted
 };
 
 /// Reads the data of a stopped server and changes nothing. Errors: as open_storage and

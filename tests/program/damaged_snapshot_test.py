@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Servers with a damaged snapshot that is so large that they check it only while they use it.
+"""Servers with a damaged snapshot. It is so large that they check its state only while they use it.
 
     damaged_snapshot_test.py PROGRAM [unittest arguments]
 """
@@ -8,7 +8,7 @@ import sys
 import tempfile
 import unittest
 
-from servers import Cluster
+from servers import Cluster, Process
 
 PROGRAM = ""
 KEYS = range(6)
@@ -47,6 +47,20 @@ class DamagedSnapshot(unittest.TestCase):
         server.wait_line("CRC mismatch")
         cluster.wait_leader()
         self.assertTrue(cluster.client("n1")("MGET", *KEYS, "last") == [VALUE] * len(KEYS) + ["n1"])
+
+    def test_a_start_and_a_recovery_name_a_damaged_meta_file(self) -> None:
+        cluster = self.start(1)
+        self.fill(cluster)
+        cluster.client("n1")("SAVE")
+        cluster.kill("n1")
+        data = cluster.member("n1").data
+        [meta] = data.glob("snapshots/*/meta.json")
+        meta.write_text("{")
+        cluster.start("n1").wait_line(f"a snapshot is not used: {meta}")
+        cluster.kill("n1")
+        asked = Process([PROGRAM, "recover", data])
+        self.addCleanup(asked.kill)
+        asked.wait_line(f"a snapshot is not used: {meta}")
 
     def test_a_follower_gets_a_new_one(self) -> None:
         cluster = self.start(3, "--trailing", "0")

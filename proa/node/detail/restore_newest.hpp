@@ -11,6 +11,9 @@
 
 namespace proa {
 
+/// Logs SnapshotStore::unlisted.
+Result<void> warn_of_unlisted(const SnapshotStore& snapshots, Logger& logger);
+
 /// Removes the newest snapshot if the log has gone on without it and is committed in a later term.
 /// It is left from a restore that failed, and would replace acknowledged entries. Errors: io_error,
 /// if it cannot be removed; corrupt, if the state machine has restored it to its own storage.

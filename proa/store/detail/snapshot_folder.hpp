@@ -37,11 +37,15 @@ class FileSnapshotStore::Folder {
 
   Result<store::MetaFile> read_meta(const std::string& name) const;
   Result<void> write_meta(const std::string& name, const store::MetaFile& meta);
+  struct Skipped {
+    /// Their directory has another name than their id, as that of a copy has. They cannot be
+    /// opened, and must not count for `retain`.
+    std::vector<SnapshotMeta> misnamed = {};
+    std::vector<std::string> damaged = {};  ///< why their meta.json cannot be used
+  };
   /// All finished snapshots with a valid meta.json, newest first. An I/O error is returned and not
   /// taken for damage: the log may need this snapshot, and the next try may read it.
-  /// `misnamed` gets those whose directory has another name than their id, such as copies. They
-  /// cannot be opened, and must not count for `retain`.
-  Result<std::vector<SnapshotMeta>> list_all(std::vector<SnapshotMeta>* misnamed = nullptr) const;
+  Result<std::vector<SnapshotMeta>> list_all(Skipped* skipped = nullptr) const;
 
   Result<void> remove_unfinished();  ///< all of them, so no sink may be open
   Result<void> remove_finished(const std::string& id);
