@@ -177,6 +177,12 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
       member.unreachable = answer->second ? "" : answer->second.error().detail;
       if (answer->second) member.status = *answer->second;
     }
+    if (member.status && member.status->id != server.id &&
+        configuration.configuration.is_member(member.status->id)) {
+      member.is_displaced = true;
+      member.unreachable = "the member " + member.status->id.value + " answers at its address";
+      member.status.reset();
+    }
     member.has_diverged =
         member.has_own_data() && are_different(view.cluster, member.status->raft.cluster);
     const bool leads = member.has_own_data() && member.status->raft.role == Role::leader &&

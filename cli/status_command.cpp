@@ -46,6 +46,7 @@ std::string_view role_of(const MemberView& member) {
 }
 
 std::string state_of(const MemberView& member) {
+  if (member.is_displaced) return "displaced";
   if (!member.status) return "unreachable";
   if (member.has_diverged) return "diverged";
   if (member.is_behind) return "behind";

@@ -475,7 +475,10 @@ class ExchangedAddresses(MembershipTest):
         first, second, third = (member.peers for member in cluster.members)
         exchanged = [second, third, first]
         self.restart_at(cluster, exchanged)
-        cluster.running["n1"].wait_line("an address that no member has")
+        for server in cluster.running.values():
+            server.wait_line("an address that no member has")
+        shown = json.loads(cluster.run("status", "--json").stdout)["servers"]
+        self.assertEqual({(row["state"], row.get("role")) for row in shown}, {("displaced", None)})
         for ports in (free_ports(3), exchanged):
             self.restart_at(cluster, ports)
             for server in cluster.running.values():
