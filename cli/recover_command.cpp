@@ -22,12 +22,21 @@ struct RecoverOptions {
   bool yes = false;
 };
 
+/// The former members, and those that an earlier recovery has added or moved.
+Configuration known_to(const server::Recovery& recovery) {
+  Configuration known = recovery.former_members();
+  for (const Server& server : recovery.members().servers) {
+    if (std::ranges::count(known.servers, server) == 0) known.servers.push_back(server);
+  }
+  return known;
+}
+
 /// The members of the new cluster. Errors: invalid_config.
 Result<Configuration> members_after(const server::Recovery& recovery,
                                     const RecoverOptions& options) {
   if (!options.peers.empty()) {
     PROA_TRY(Configuration listed, read_peers_json(options.peers));
-    PROA_TRY(Configuration members, server::with_whole_ids(std::move(listed), recovery.members()));
+    PROA_TRY(Configuration members, recovery.with_whole_ids(std::move(listed)));
     if (members.is_member(recovery.id())) return members;
     return refused(Errc::invalid_config,
                    options.peers + " does not list this server; add " + recovery.id().value +
@@ -44,14 +53,14 @@ Result<Configuration> members_after(const server::Recovery& recovery,
 
 /// Members of the old cluster that are not in the new one.
 std::vector<Server> left_out(const server::Recovery& recovery, const Configuration& members) {
-  std::vector<Server> servers = recovery.members().servers;
+  std::vector<Server> servers = recovery.former_members().servers;
   std::erase_if(servers, [&](const Server& server) { return members.is_member(server.id); });
   return servers;
 }
 
 /// The servers that must not run: the other members of the old and of the new cluster.
 std::vector<Server> others(const server::Recovery& recovery, const Configuration& members) {
-  std::vector<Server> servers = recovery.members().servers;
+  std::vector<Server> servers = known_to(recovery).servers;
   for (const Server& server : members.servers) {
     if (std::ranges::find(servers, server) == servers.end()) servers.push_back(server);
   }
@@ -118,6 +127,15 @@ Exit refuse_unless_stopped(const std::vector<Server>& servers, const Configurati
                 "see whether they have a quorum: proa status. If not, stop them first");
 }
 
+void warn_of_mistakes(const server::Recovery& recovery, const Configuration& members) {
+  for (const std::string& why : recovery.unlisted_snapshots())
+    warn("a snapshot is not used: " + why);
+  for (const Server& server : members.servers) {
+    if (server.id != recovery.id() && !recovery.former_members().is_member(server.id))
+      warn(server.id.value + " is no member that this server knows; check this id");
+  }
+}
+
 void show_plan(const server::Recovery& recovery, const Configuration& members,
                const std::string& data) {
   const std::string id = recovery.id().value;
@@ -164,11 +182,12 @@ Exit recover(const RecoverOptions& options) {
       return report(address.error());
   }
 
+  const Configuration old = known_to(*recovery);
   const std::vector<Server> stopped = others(*recovery, *members);
   Rows unreached;
-  if (const Exit safe = refuse_unless_stopped(stopped, recovery->members(), options, unreached);
-      safe != Exit::ok)
+  if (const Exit safe = refuse_unless_stopped(stopped, old, options, unreached); safe != Exit::ok)
     return safe;
+  warn_of_mistakes(*recovery, *members);
   show_plan(*recovery, *members, options.data);
   if (!unreached.empty()) {
     line(
@@ -182,8 +201,7 @@ Exit recover(const RecoverOptions& options) {
                     "scripts confirm with --yes");
     }
     // A member may have started while the question was open.
-    if (const Exit safe = refuse_unless_stopped(stopped, recovery->members(), options, unreached);
-        safe != Exit::ok)
+    if (const Exit safe = refuse_unless_stopped(stopped, old, options, unreached); safe != Exit::ok)
       return safe;
   }
   if (const auto done = recovery->run(*members, std::make_shared<Warnings>()); !done)

@@ -262,7 +262,7 @@ void ClusterBootstrap::on_existing_cluster(const Membership& member, const Serve
   std::string waits_for = "the cluster to add " + options_.id.value;
   if (const Server* const earlier = earlier_incarnation(member.configuration, own_name())) {
     const std::string& id = earlier->id.value;
-    waits_for += ". It still lists " + id + ". If the data of " + id +
+    waits_for += ". It still lists " + id + ", says " + member.id.value + ". If the data of " + id +
                  " is lost, run: proa member remove " + id + " && proa member add " +
                  options_.address.value;
   } else {

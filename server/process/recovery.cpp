@@ -5,6 +5,7 @@
 #include "kv/store.hpp"
 #include "proa/node/recover.hpp"
 #include "server/process/data_directory.hpp"
+#include "server/process/former_members.hpp"
 
 namespace proa::server {
 namespace {
@@ -46,21 +47,37 @@ Result<Recovery> Recovery::open(const std::string& data) {
   recovery.identity_ = *identity;
   PROA_TRY(recovery.stored_, inspect_storage(files, data));
   if (recovery.last_log().index == LogIndex{}) {
+    if (!recovery.unlisted_snapshots().empty()) {
+      return refused(Errc::corrupt, "the server " + recovery.id().value +
+                                        " has no other data than a snapshot that is not used: " +
+                                        recovery.unlisted_snapshots().front() +
+                                        "; recover another server, or restore a backup");
+    }
     return refused(Errc::invalid_config, "the server " + recovery.id().value +
                                              " has no data; recover one that was a member of the "
                                              "cluster");
   }
+  PROA_TRY(recovery.former_, load_former_members(*files, data, recovery.last_log()));
+  if (recovery.former_.servers.empty()) recovery.former_ = recovery.members();
   return recovery;
 }
 
+Result<Configuration> Recovery::with_whole_ids(Configuration listed) const {
+  for (Server& server : listed.servers)
+    server.id = whole_id(server.id, former_).value_or(server.id);
+  return server::with_whole_ids(std::move(listed), members());
+}
+
 Result<void> Recovery::run(const Configuration& servers, std::shared_ptr<Logger> logger) const {
-  PROA_TRY(const StoredState now, inspect_storage(make_file_system(TestDisk::real), data_));
+  const auto files = make_file_system(TestDisk::real);
+  PROA_TRY(const StoredState now, inspect_storage(files, data_));
   if (now.last != stored_.last) {
     return refused(Errc::busy,
                    "the data of " + id().value + " has changed meanwhile; run the command again");
   }
   const Settings settings{.name = identity_.name, .data = data_};
   PROA_TRY(const auto directory, DataDirectory::open(settings, identity_.incarnation));
+  PROA_TRY(save_former_members(*files, data_, former_, last_log()));
   const Storage& storage = directory->storage();
   Config config;
   config.local_id = id();

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "proa/base/logger.hpp"
 #include "proa/model/configuration.hpp"
@@ -19,12 +20,19 @@ Result<Configuration> with_whole_ids(Configuration listed, const Configuration& 
 class Recovery {
  public:
   /// Reads the directory and changes nothing. Errors: invalid_config, there is no data of a server;
-  /// those of load_identity and inspect_storage.
+  /// those of load_identity, inspect_storage and load_former_members.
   static Result<Recovery> open(const std::string& data);
 
   ServerId id() const { return identity_.id(); }
   LogPosition last_log() const { return stored_.last; }
   const Configuration& members() const { return stored_.members; }  ///< as this server knows them
+  /// As members(), but those before an earlier recovery if its cluster has had no leader yet.
+  const Configuration& former_members() const { return former_; }
+  /// See SnapshotStore::unlisted.
+  const std::vector<std::string>& unlisted_snapshots() const { return stored_.unlisted_snapshots; }
+
+  /// As the function of that name. A name means a former member, or else one of members().
+  Result<Configuration> with_whole_ids(Configuration listed) const;
 
   /// Commits everything in the log and makes `servers` the members. If they are several, each needs
   /// the same call. Can be repeated if it was interrupted. Errors: those of DataDirectory::open and
@@ -36,6 +44,7 @@ class Recovery {
   std::string data_ = {};
   Identity identity_ = {};
   StoredState stored_ = {};
+  Configuration former_ = {};
 };
 
 }  // namespace proa::server

@@ -21,9 +21,9 @@ if(TARGET proa)
   set_tests_properties(program.ClientConnection PROPERTIES TIMEOUT 300
                        ENVIRONMENT "SANITIZERS=${PROA_SANITIZE}")
   set(suites BlockedFiles Commands DamagedLog DamagedSnapshot Http Membership NewerCommand
-             Replacement Tls)
+             RepeatedRecovery Replacement Tls)
   set(scripts blocked_files commands damaged_log damaged_snapshot http membership newer_command
-              replacement tls)
+              recovery replacement tls)
   foreach(suite script IN ZIP_LISTS suites scripts)
     add_test(NAME program.${suite}
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py
