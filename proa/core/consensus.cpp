@@ -225,7 +225,7 @@ void Consensus::fail_pending_calls(Leader& leader) {
   for (const Reads::Waiting& read : leader.reads.waiting())
     fail_proposal(read.id, 1, lost);
   for (const ChangeRequested& change : leader.waiting_changes)
-    fail_proposal(change.id, 1, lost);
+    fail_change(change, lost);
   for (const ChangeRequested& change : leader.new_voters) {
     fail_proposal(change.id, 1,
                   {.code = Errc::leadership_lost,

@@ -226,6 +226,7 @@ class Consensus {
   void begin_waiting_changes(Instant now);
   void begin_change(Instant now, Leader& leader, ChangeRequested change);
   bool has_caught_up(Instant now, const Progress& peer) const;
+  void fail_change(const ChangeRequested& change, Error why);
   bool must_catch_up_first(Instant now, const Leader& leader, const ChangeRequested& change) const;
   bool may_get_vote(Instant now, const Leader& leader, const Progress& added) const;
   void give_vote_if_due(Instant now, Leader& leader, const Progress& peer);

@@ -91,8 +91,9 @@ enum class ChangeKind : std::uint8_t { add_voter, add_nonvoter, demote_voter, re
 struct ChangeRequested {
   ProposalId id = {};
   ChangeKind kind = {};
-  Server server = {};      ///< its suffrage is not used; its address only to add a server
-  LogIndex based_on = {};  ///< index of the expected latest configuration; 0: any
+  Server server = {};         ///< its suffrage is not used; its address only to add a server
+  LogIndex based_on = {};     ///< index of the expected latest configuration; 0: any
+  bool is_half_done = false;  ///< set by the core: it has added the server as a nonvoter
 };
 
 /// A follower forwards a read, and had this term after the read began.

@@ -94,16 +94,17 @@ void Consensus::begin_waiting_changes(Instant now) {
 
 void Consensus::begin_change(Instant now, Leader& leader, ChangeRequested change) {
   Result<Configuration> changed = change_of(configurations_.latest(), change);
-  if (!changed) return fail_proposal(change.id, 1, std::move(changed).error());
+  if (!changed) return fail_change(change, std::move(changed).error());
   end_earlier_call(leader, change.server.id);
   if (must_catch_up_first(now, leader, change)) {
     if (leader.new_voters.size() >= kNewVotersMax) {
-      return fail_proposal(change.id, 1,
-                           refusal(Errc::busy, "too many new servers have not caught up yet"));
+      return fail_change(change,
+                         refusal(Errc::busy, "too many new servers have not caught up yet"));
     }
     const auto added = std::ranges::find(changed->servers, change.server.id, &Server::id);
     added->suffrage = Suffrage::nonvoter;
     change.based_on = {};
+    change.is_half_done = true;
     leader.new_voters.push_back(std::exchange(change, {}));
     if (*changed == latest()) return;
   }
@@ -111,6 +112,14 @@ void Consensus::begin_change(Instant now, Leader& leader, ChangeRequested change
               .first_proposal = change.id,
               .configuration = std::make_shared<const Configuration>(*std::move(changed))});
   update_peers(now, leader);  // the new configuration is used from now on
+}
+
+void Consensus::fail_change(const ChangeRequested& change, Error why) {
+  if (change.is_half_done) {
+    why.outcome = Outcome::unknown;
+    why.detail = change.server.id.value + " has no vote yet, and may be a nonvoter: " + why.detail;
+  }
+  fail_proposal(change.id, 1, std::move(why));
 }
 
 /// A new voter is a nonvoter until it has caught up (thesis §4.2.1), so that it delays no commit.

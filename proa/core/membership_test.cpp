@@ -231,6 +231,21 @@ TEST(Membership, WaitingChangesFailWhenLeadershipIsLost) {
   EXPECT_EQ(ended[0].error->outcome, Outcome::not_executed);
 }
 
+// Its vote waits for the commit of the entry that adds it, which the next leader may have.
+TEST(Membership, ANewVoterThatHasCaughtUpMayStayANonvoterWhenLeadershipIsLost) {
+  Consensus server = leader();
+  server.step(late(), change(ChangeKind::add_voter, d, "d:1"));
+  for (const SendEntries& send : take_and_persist(server, late()).entries_now) {
+    const Sent sent = carry_out(server, send, late());
+    if (send.to == d) server.step(late(), acknowledged(d, sent));
+  }
+  server.step(late(), received(heartbeat(b, {9})));
+  const std::vector<Completion> ended = server.take_effects().complete;
+  ASSERT_EQ(ended.size(), 1U);
+  EXPECT_EQ(ended[0].error->code, Errc::leadership_lost);
+  EXPECT_EQ(ended[0].error->outcome, Outcome::unknown);
+}
+
 /// `a` of a, b, c, with its own removal or demotion as entry 2.
 Consensus with_change_of_itself(const Configuration& changed, LogIndex commit_hint) {
   const Start start{};
