@@ -19,6 +19,7 @@ class CallOutbound final : public CallConnectionOwner,
                ServerAddress to, CallOptions options)
       : runtime_(std::move(runtime)),
         streams_(std::move(streams)),
+        listed_(to),
         to_(std::move(to)),
         options_(std::move(options)),
         backoff_(options_.redial_first, options_.redial_last, Random{runtime_->seed()}),
@@ -59,7 +60,8 @@ class CallOutbound final : public CallConnectionOwner,
 
   std::shared_ptr<Runtime> runtime_;
   std::shared_ptr<StreamLayer> streams_;
-  ServerAddress to_;
+  ServerAddress listed_;
+  ServerAddress to_;  ///< of the last dial
   CallOptions options_;
   Backoff backoff_;
   Backoff no_hello_backoff_;  ///< after the server closed without a hello
@@ -154,7 +156,10 @@ CallOutbound::Call CallOutbound::take(Calls::iterator call) {
 
 // ---- The connection ----
 
+/// The connections of Raft log the errors of CallOptions::addresses.
 void CallOutbound::dial() {
+  if (options_.addresses != nullptr && !options_.server.value.empty())
+    to_ = options_.addresses->address_of(options_.server).value_or(listed_);
   dialing_ = streams_->dial(to_, options_.dial_limit,
                             [weak = weak_from_this()](Result<std::unique_ptr<Stream>> stream) {
                               if (const auto self = weak.lock())

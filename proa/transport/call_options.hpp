@@ -8,6 +8,7 @@
 #include "proa/base/logger.hpp"
 #include "proa/base/time.hpp"
 #include "proa/transport/call_frames.hpp"
+#include "proa/transport/net_options.hpp"
 
 namespace proa {
 
@@ -40,6 +41,8 @@ struct CallOptions {
   /// The identity of the cluster that this side belongs to, for its hello; 0: not known yet. A
   /// CallClient wants its server to belong to the same one.
   std::function<ClusterId()> cluster = {};
+  /// As NetOptions::addresses, for a CallClient that knows the id of its `server`.
+  std::shared_ptr<ServerAddressProvider> addresses = {};
 };
 
 }  // namespace proa

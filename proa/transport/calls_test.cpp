@@ -7,6 +7,7 @@
 #include "proa/transport/call_client.hpp"
 #include "proa/transport/call_server.hpp"
 #include "proa/transport/detail/hand_driven.hpp"
+#include "proa/transport/net_transport.hpp"
 #include "proa/transport/split_streams.hpp"
 
 namespace proa {
@@ -77,6 +78,28 @@ TEST_F(Calls, AreAnsweredOverOneConnectionWithTheHelloOfTheCaller) {
   EXPECT_EQ(network.dials, 1U);
   EXPECT_EQ(last_caller->id, ServerId{"a"});
   EXPECT_EQ(client->hello()->id, ServerId{"b"});
+}
+
+TEST_F(Calls, OfATransportAskItsAddressProviderForEachConnection) {
+  struct Catalogue final : ServerAddressProvider {
+    Result<ServerAddress> address_of(const ServerId&) override { return found; }
+    Result<ServerAddress> found = fail(Errc::io_error, "the catalogue is down");
+  };
+  const auto catalogue = std::make_shared<Catalogue>();
+  NetTransport transport{runtime, layer("a"), {.addresses = catalogue}};
+  const auto peer = transport.calls()->connect_to({.id = {"b"}, .address = {"old"}});
+  const auto ask = [&] {
+    peer->call(kEcho, {}, 1s, [&](const Result<SharedBytes>& answer) {
+      heard = answer ? "answer" : answer.error().detail;
+    });
+    settle();
+    runtime->advance(1s);
+  };
+  ask();
+  EXPECT_NE(heard.find("old"), std::string::npos) << heard;
+  catalogue->found = ServerAddress{"b"};
+  ask();
+  EXPECT_EQ(heard, "answer");
 }
 
 TEST_F(Calls, MayBeAnsweredInAnyOrder) {

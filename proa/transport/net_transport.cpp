@@ -90,7 +90,8 @@ std::shared_ptr<CallPort> NetTransport::calls() {
   const std::shared_ptr<Logger>& logger = net_->options.logger;
   const SplitStreams split{runtime_, net_->streams, SplitOptions{.logger = logger}};
   net_->streams = split.raft();
-  CallOptions options{.open_calls_max = kOpenCallsMax, .logger = logger};
+  CallOptions options{
+      .open_calls_max = kOpenCallsMax, .logger = logger, .addresses = net_->options.addresses};
   options.hello.id = net_->options.local_id;
   calls_ = std::make_unique<CallServer>(runtime_, split.calls(), std::move(options));
   return calls_->port();
