@@ -46,13 +46,29 @@ CallForwarder::CallForwarder(std::shared_ptr<Runtime> runtime, Duration leader_w
       timer_(runtime_, [this] { around_.turn.request_turn(); }) {}
 
 bool CallForwarder::take(Call& call) {
-  if (around_.core.leads() || !needs_leader(call)) return false;
+  if (!needs_leader(call)) return false;
+  const auto* const change = std::get_if<ChangeCall>(&call);
+  if (change != nullptr) mark_replaced(change->change.server.id);
+  // A new leader takes the waiting calls back at the end of this turn, in their order.
+  if (around_.core.leads() && (change == nullptr || waiting_.empty())) return false;
   if (open() >= kOpenCallsMax) {
     refuse(std::move(call), busy_error("too many requests wait for the leader; try again later"));
     return true;
   }
   waiting_.push_back({.call = std::move(call), .deadline = runtime_->now() + leader_wait_});
   return true;
+}
+
+void CallForwarder::mark_replaced(const ServerId& server) {
+  const auto mark = [&server](Requests& requests) {
+    for (Request& request : requests) {
+      const auto* const change = std::get_if<ChangeCall>(&request.call);
+      if (change != nullptr && change->change.server.id == server) request.is_replaced = true;
+    }
+  };
+  mark(waiting_);
+  for (auto& [id, requests] : asked_)
+    mark(requests);
 }
 
 void CallForwarder::send(const std::optional<Server>& leader, Term term) {
@@ -151,6 +167,13 @@ void CallForwarder::on_answer(std::uint64_t id, Result<LogIndex> index) {
   open_calls_ -= requests.size();
   around_.turn.request_turn();
   if (!index && may_be_taken_later(index.error())) {
+    if (requests.front().is_replaced) {
+      return refuse(std::move(requests.front().call),
+                    refusal(Errc::configuration_changed,
+                            "a later call changes the same server, so this one is not repeated "
+                            "after: " +
+                                index.error().detail));
+    }
     last_refusal_ = std::move(index).error();
     pause_until_ = runtime_->now() + kForwardPause;
     std::move(waiting_.begin(), waiting_.end(), std::back_inserter(requests));

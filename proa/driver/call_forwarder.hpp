@@ -49,9 +49,12 @@ class CallForwarder {
     Call call;
     Instant deadline = {};
     Term leader_term = {};  ///< of the leader that was asked for a read index
+    /// A later call changes the same server. Repeated after that one, this one would undo it.
+    bool is_replaced = false;
   };
   using Requests = std::vector<Request>;
 
+  void mark_replaced(const ServerId& server);
   void take_back();
   void fail_overdue(Instant now, const std::optional<Server>& leader);
   Instant next_read_index() const;

@@ -181,6 +181,19 @@ struct DriverOfAServer : ::testing::Test {
     runtime->loop().post([this] { driver->take_calls(); });
     settle();
   }
+  /// Adds the result to the answers, with a `?` if its outcome is unknown.
+  template <class T>
+  void hand_over(Call call, Future<T> future) {
+    std::move(future).then([this](Result<T> result) {
+      const bool is_open = !result && result.error().outcome == Outcome::unknown;
+      answers.push_back(std::string{result ? "ok" : to_string(result.error().code)} +
+                        (is_open ? "?" : ""));
+    });
+    const Inbox::Pushed pushed = inbox->push(std::move(call));
+    ASSERT_TRUE(pushed == Inbox::Pushed::taken || pushed == Inbox::Pushed::wake_loop);
+    if (pushed == Inbox::Pushed::taken) return;
+    runtime->loop().post([this] { driver->take_calls(); });
+  }
   std::string answered() {
     std::string text;
     for (const std::string& answer : std::exchange(answers, {}))

@@ -13,15 +13,28 @@ struct ScriptedLeader final : LeaderLink {
   }
   void apply(const ForwardedCommand&, Fn<void(Result<Applied>)>) override { ADD_FAILURE(); }
   void read_index(Term, LogIndex, Duration, Fn<void(Result<LogIndex>)>) override { ADD_FAILURE(); }
-  void change(const core::ChangeRequested&, Fn<void(Result<LogIndex>)>) override { ADD_FAILURE(); }
+  void change(const core::ChangeRequested& change, Fn<void(Result<LogIndex>)> done) override {
+    changed.push_back(change.server.id.value);
+    change_answers.push_back(std::move(done));
+  }
 
   Fn<void(Result<LogPosition>)> placed;
+  std::vector<std::string> changed;
+  std::vector<Fn<void(Result<LogIndex>)>> change_answers;
 };
 
 struct DriverForwarding : DriverOfAServer {
   explicit DriverForwarding(
       const std::shared_ptr<ScriptedLeader>& link = std::make_shared<ScriptedLeader>())
       : DriverOfAServer({.leader_wait = 3s, .leader_link = link}), leader(link) {}
+  void change(core::ChangeKind kind, const std::string& id) {
+    Promise<LogIndex> promise{runtime};
+    Future<LogIndex> future = promise.future();
+    hand_over(ChangeCall{.change = {.kind = kind, .server = {.id = {id}, .address = {id}}},
+                         .promise = std::move(promise)},
+              std::move(future));
+    settle();
+  }
   std::shared_ptr<ScriptedLeader> leader;
 };
 
@@ -79,6 +92,21 @@ TEST_F(DriverForwarding, TheRefusalOfAnEarlierLeaderCausesNoPause) {
   runtime->loop().post([&] { refuse(refused(Errc::not_leader, "b has stepped down")); });
   run_until([this] { return static_cast<bool>(leader->placed); });
   EXPECT_LT(scheduler.now() - refused_at, kForwardPause);
+}
+
+TEST_F(DriverForwarding, ARefusedChangeIsNotRepeatedAfterALaterOneOfTheSameServer) {
+  receive_append({{1}, {1}}, {}, {1});
+  settle();
+  change(core::ChangeKind::add_voter, "d");
+  change(core::ChangeKind::add_voter, "e");
+  change(core::ChangeKind::remove_server, "d");
+  runtime->loop().post([this] {
+    for (const std::size_t which : {0U, 1U})
+      leader->change_answers[which](refused(Errc::not_leader, "b has stepped down"));
+  });
+  run_until([this] { return leader->changed.size() > 3; });
+  EXPECT_EQ(leader->changed, (std::vector<std::string>{"d", "e", "d", "e"}));
+  EXPECT_EQ(answered(), "configuration_changed");
 }
 
 // Otherwise a server of another cluster at the leader's address could answer its calls.
