@@ -57,10 +57,13 @@ class QueuedLogger::Queue {
     }
   }
 
-  void end() {
+  /// Gives the other logger up, unless the thread may use it. The process may end before the
+  /// thread.
+  std::shared_ptr<Logger> end() {
     const std::lock_guard lock(mutex_);
     ended_ = true;
     changed_.notify_all();
+    return passed_ + dropped_ == added_ ? std::move(to_) : nullptr;
   }
 
   /// On the thread.
@@ -89,7 +92,7 @@ class QueuedLogger::Queue {
     line.is_urgent ? to_->log_now(line.level, line.text) : to_->log(line.level, line.text);
   }
 
-  const std::shared_ptr<Logger> to_;
+  std::shared_ptr<Logger> to_;
   const std::size_t lines_max_;
 
   mutable std::mutex mutex_;  ///< guards all fields below

@@ -66,6 +66,15 @@ TEST(AQueuedLogger, PassesEveryLineOnInOrderBeforeItIsDestroyed) {
   EXPECT_EQ(inner->lines(), expected);
 }
 
+// That one may write its lines only in its destructor.
+TEST(AQueuedLogger, ReleasesTheOtherLoggerWhenItIsDestroyed) {
+  for (int attempt = 0; attempt < 100; ++attempt) {
+    const auto inner = std::make_shared<NullLogger>();
+    QueuedLogger::create(inner).value()->log(LogLevel::info, "last");
+    ASSERT_EQ(inner.use_count(), 1);
+  }
+}
+
 TEST(AQueuedLogger, DropsTheOldestLinesOfABlockedLoggerAndTellsHowMany) {
   const auto inner = std::make_shared<BlockedLogger>();
   auto logger = QueuedLogger::create(inner, 2).value();
