@@ -9,6 +9,8 @@ namespace {
 
 constexpr Duration kAnswerLimit = std::chrono::seconds{3};
 constexpr Duration kRetryPause = std::chrono::seconds{1};
+/// A server of hashicorp/raft closes each connection before the handshake, and a broken line some.
+constexpr int kClosedConnectionsMax = 3;
 
 }  // namespace
 
@@ -20,9 +22,11 @@ void serve_published(CallPort& port, std::string text) {
 
 void LeaderText::start() {
   events_ = parts_.publisher->observe([weak = weak_from_this()](const Event& event) {
-    const auto* const changed = std::get_if<LeaderChanged>(&event);
     const auto self = weak.lock();
-    if (changed != nullptr && self != nullptr) self->follow(changed->leader);
+    if (self == nullptr) return;
+    if (const auto* changed = std::get_if<LeaderChanged>(&event)) self->follow(changed->leader);
+    const auto* const role = std::get_if<RoleChanged>(&event);
+    if (role != nullptr && role->role == Role::shutdown) self->follow(std::nullopt);
   });
 }
 
@@ -41,6 +45,7 @@ void LeaderText::follow(const std::optional<Server>& leader) {
   leader_ = *leader;
   if (leader_.id == parts_.self) return set(parts_.own);
   peer_ = parts_.port->connect_to(leader_);
+  closed_connections_ = 0;
   ask();
 }
 
@@ -60,7 +65,9 @@ void LeaderText::on_answer(const Result<SharedBytes>& answer) {
     if (reader.finish("the text of the leader")) set(text);
     return;
   }
-  if (answer.error().code == Errc::unsupported_protocol) return;
+  if (answer.error().code == Errc::unsupported_protocol &&
+      (peer_->is_greeted() || ++closed_connections_ == kClosedConnectionsMax))
+    return;
   retry_ =
       parts_.runtime->start_timer(parts_.runtime->now() + kRetryPause, [weak = weak_from_this()] {
         const auto self = weak.lock();

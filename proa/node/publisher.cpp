@@ -191,6 +191,7 @@ void Publisher::on_end() {
   const Term term = status_.with([](Status& status) {
     status.role = Role::shutdown;
     status.leader.reset();
+    status.leader_published.clear();
     status.peers.clear();
     return status.term;
   });

@@ -166,7 +166,7 @@ class Raft {
 
   /// A copy of the last turn, made before its futures complete. Never waits for the loop.
   Status status() const;
-  /// Calls `callback` on the loop at the end of a turn. It must return quickly.
+  /// Calls `callback` on the loop. It must return quickly.
   [[nodiscard]] Subscription observe(Fn<void(const Event&)> callback);
   /// As observe, for every kind of event. The first three events are the present role, leader and
   /// configuration.
