@@ -2,6 +2,7 @@
 // reads numbers from standard input and prints the total after each, or the address of the leader.
 #include <iostream>
 #include <proa/raft.hpp>
+#include <sstream>
 
 /// The state is one number, and a command is a number to add.
 struct Counter : proa::Fsm {
@@ -62,7 +63,12 @@ int main(int argc, char** argv) {
   const auto raft = start(*options);
   if (!raft) return proa::report(raft.error());
 
-  for (std::int64_t number = 0; std::cin >> number;) {
+  for (std::string word; std::cin >> word;) {
+    std::int64_t number = 0;
+    if (std::istringstream text{word}; !(text >> number) || !text.eof()) {
+      std::cout << word << " is no whole number" << std::endl;
+      continue;
+    }
     const auto added = (*raft)->apply(proa::bytes_of(number)).within(std::chrono::seconds{5}).get();
     if (added) {
       std::cout << std::any_cast<std::int64_t>(added->response) << std::endl;

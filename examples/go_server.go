@@ -6,6 +6,9 @@
 //	add ID ADDRESS       adds a server, which has no vote yet
 //	promote ID ADDRESS   gives it a vote; before it has caught up, the cluster could lose its leader
 //	snapshot             stores a snapshot and empties the log, so that a new server needs the snapshot
+//
+// Each start founds a cluster anew. Never start it again beside members that have kept their data:
+// it could accept other entries at their indexes. A real server needs stores on disk.
 package main
 
 import (

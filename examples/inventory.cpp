@@ -7,6 +7,7 @@
 #include <iostream>
 #include <proa/prometheus/prometheus_sink.hpp>
 #include <proa/raft.hpp>
+#include <sstream>
 
 /// A command is a number of pieces to add. If they are not there or do not fit, it does nothing.
 /// The response is a text: the caller must learn whether it got the pieces.
@@ -36,7 +37,12 @@ int main(int argc, char** argv) {
   prometheus::Exposer http{argv[1]};
   http.RegisterCollectable(metrics->collectable());
 
-  for (std::int64_t change = 0; std::cin >> change;) {
+  for (std::string word; std::cin >> word;) {
+    std::int64_t change = 0;
+    if (std::istringstream text{word}; !(text >> change) || !text.eof()) {
+      std::cout << word << " is no whole number" << std::endl;
+      continue;
+    }
     const auto left = (*raft)->apply(proa::bytes_of(change)).within(std::chrono::seconds{15}).get();
     if (!left) {
       std::cout << proa::to_string(left.error()) << std::endl;

@@ -37,6 +37,7 @@ class Inventory(Case):
             certificates = ["--tls", str(self.root / "proa-tls" / name)]
             self.servers[name] = Server(PROGRAM, [address, *self.arguments(name, addresses), *certificates])
         n1, n2, n3 = (self.servers[name] for name in NAMES)
+        self.assertEqual(n1.ask("1,000"), "1,000 is no whole number")
         left = [change(n1, 10), change(n2, -3), change(n3, -8), change(n1, 1000000), change(n2, -7)]
         self.assertEqual(left, ["10", "7", "refused: 7 are in stock", "refused: 7 are in stock", "0"])
         leaders = 0

@@ -76,8 +76,8 @@ class LockService : public proa::Fsm {
     std::int64_t number = 0;  // seconds or token
     words >> action >> name >> owner >> std::ws;
     const bool has_number = words.good();
-    words >> number;
-    const bool locks = action == "lock" && number >= 1 && number <= 86400;
+    words >> number >> std::ws;
+    const bool locks = action == "lock" && words.eof() && number >= 1 && number <= 86400;
     if (owner.empty() || (!locks && action != "unlock"))
       return "write: lock NAME OWNER SECONDS (1 to 86400), or unlock NAME OWNER [TOKEN]";
 

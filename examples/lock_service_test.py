@@ -49,6 +49,12 @@ class LockService(Case):
         token = self.lock("n1", "lock printer alice 1")
         self.assertGreater(self.lock("n2", "lock printer bob 3600"), token)
 
+    def test_a_time_with_a_unit_is_refused(self) -> None:
+        self.start(PROGRAM, free_addresses(1), ["n1"])
+        self.lock("n1", "lock printer alice 60 ")
+        for time in ("1h", "10 minutes"):
+            self.assertIn("write: lock NAME", self.servers["n1"].ask(f"lock scanner alice {time}"))
+
     def test_delayed_commands_do_not_end_a_later_lock(self) -> None:
         self.start(PROGRAM, free_addresses(1), ["n1"])
         first = self.lock("n1", "lock printer alice 1")

@@ -11,6 +11,7 @@
 #include <list>
 #include <proa/raft.hpp>
 #include <proa/transport/peeked_stream.hpp>
+#include <sstream>
 
 using Stream = std::unique_ptr<proa::Stream>;
 
@@ -115,7 +116,12 @@ int main(int argc, char** argv) {
     if (changed != nullptr) port->set_leads(changed->role == proa::Role::leader);
   });
 
-  for (std::int64_t number = 0; std::cin >> number;) {
+  for (std::string word; std::cin >> word;) {
+    std::int64_t number = 0;
+    if (std::istringstream text{word}; !(text >> number) || !text.eof()) {
+      std::cout << word << " is no whole number" << std::endl;
+      continue;
+    }
     const auto added =
         (*raft)->apply(proa::bytes_of(number)).within(std::chrono::seconds{15}).get();
     if (!added) {

@@ -46,6 +46,7 @@ class SharedPort(Case):
         self.assertEqual(len(leaders), 1)
         self.servers.pop(leaders[0]).kill()
         others = list(self.servers)
+        self.assertEqual(self.servers[others[0]].ask("1,000"), "1,000 is no whole number")
         self.servers[others[0]].ask_until(1, str.isdigit)
         self.assertIn(self.leaders(), [[name] for name in others])
 
