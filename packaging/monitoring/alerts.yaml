@@ -18,6 +18,14 @@ groups:
           summary: "{{ $labels.job }} has no leader and refuses writes"
           description: Check that a majority of the servers runs and can reach each other. /readyz tells what each lacks.
 
+      - alert: ProaSeveralLeaders
+        expr: sum by (job) (proa_leads) > 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has {{ $value }} leaders, which take different writes"
+          description: A server with an empty data directory may have founded a second cluster. Compare proa status at each server.
+
       - alert: ProaLeaderUnknown
         expr: proa_knows_leader == 0
         for: 1m
@@ -87,7 +95,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} applies nothing"
-          description: Its disk or its state machine may hang. Do not stop another server.
+          description: Unless it was removed from the cluster, its disk or its state machine may hang. Do not stop another server.
 
       - alert: ProaServerDiverged
         expr: (proa_last_index offset 1m and proa_knows_leader offset 1m == 1) - on (job) group_left () max by (job) (proa_last_index and proa_leads == 1) > 0

@@ -14,8 +14,24 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: ProaServerDown}
       - {eval_time: 10m, alertname: ProaNoLeader}
+      - {eval_time: 10m, alertname: ProaSeveralLeaders}
       - {eval_time: 10m, alertname: ProaLeaderUnknown}
       - {eval_time: 10m, alertname: ProaServerLags}
+
+  - name: Two leaders are reported, but not those of one scrape during a change
+    interval: 15s
+    input_series:
+      - {series: 'proa_leads{job="proa", instance="n1"}', values: 1 1 0 0 0 0 1x10}
+      - {series: 'proa_leads{job="proa", instance="n2"}', values: 0 1x15}
+    alert_rule_test:
+      - {eval_time: 15s, alertname: ProaSeveralLeaders}
+      - eval_time: 3m
+        alertname: ProaSeveralLeaders
+        exp_alerts:
+          - exp_labels: {job: proa, severity: critical}
+            exp_annotations:
+              summary: proa has 2 leaders, which take different writes
+              description: A server with an empty data directory may have founded a second cluster. Compare proa status at each server.
 
   - name: A cluster without a majority has no leader
     interval: 15s
