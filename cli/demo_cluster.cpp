@@ -5,6 +5,8 @@
 #include <fstream>
 #include <utility>
 
+#include "cli/demo_signals.hpp"
+
 namespace proa::cli {
 namespace {
 
@@ -102,18 +104,18 @@ Result<server::ServerStatus> DemoCluster::status(std::size_t which) {
   return admin_->status_at({address(which, 1)});
 }
 
-Result<std::size_t> DemoCluster::leader() {
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+Result<std::size_t> DemoCluster::leader(Duration wait) {
+  for (const Instant limit = admin_->now() + wait; admin_->now() < limit;) {
     for (std::size_t which = 0; which < size(); ++which) {
       if (!is_running(which)) continue;
       const auto status = this->status(which);
       if (status && status->raft.role == Role::leader) return which;
     }
+    if (demo_is_asked_to_end()) return fail(Errc::shutdown, "the demo was interrupted");
     admin_->wait(kPause);
   }
-  return fail(
-      Errc::not_leader,
-      "no server became the leader in 30 s; see the logs of the servers in " + options_.directory);
+  return fail(Errc::not_leader, "no server became the leader in " + to_string(wait) +
+                                    "; see the logs of the servers in " + options_.directory);
 }
 
 Result<void> DemoCluster::wait_caught_up(std::size_t which) {
@@ -122,6 +124,7 @@ Result<void> DemoCluster::wait_caught_up(std::size_t which) {
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     const auto now = status(which);
     if (now && now->raft.applied_index >= goal.raft.commit_index) return {};
+    if (demo_is_asked_to_end()) return fail(Errc::shutdown, "the demo was interrupted");
     admin_->wait(kPause);
   }
   return fail(Errc::deadline, name(which) + " did not catch up with the leader in 30 s");

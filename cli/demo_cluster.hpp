@@ -44,7 +44,7 @@ class DemoCluster {
 
   AdminClient& admin() { return *admin_; }
   /// Waits until a running server is the leader.
-  Result<std::size_t> leader();
+  Result<std::size_t> leader(Duration wait = std::chrono::seconds{30});
   Result<server::ServerStatus> status(std::size_t which);
   /// Waits until a server has applied the current commit index of the leader.
   Result<void> wait_caught_up(std::size_t which);

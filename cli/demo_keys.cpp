@@ -44,6 +44,8 @@ class Keyboard {
 };
 
 /// Threads: one.
+constexpr Duration kLeaderWait = std::chrono::seconds{2};  // no key works meanwhile
+
 class Keys {
  public:
   explicit Keys(DemoCluster& cluster) : cluster_(cluster) {}
@@ -115,8 +117,8 @@ class Keys {
       line(cluster_.name(*paused_) + " is resumed");
       return paused_.reset();
     }
-    const auto leader = cluster_.leader();
-    if (!leader) return;
+    const auto leader = cluster_.leader(kLeaderWait);
+    if (!leader) return line("there is no leader to pause");
     paused_ = *leader;
     cluster_.pause(*leader, true);
     line("SIGSTOP " + cluster_.name(*leader) + ", the leader; [p] again resumes it");
@@ -129,7 +131,7 @@ class Keys {
       report(answer.error());
       return;
     }
-    const auto leader = cluster_.leader();
+    const auto leader = cluster_.leader(kLeaderWait);
     if (leader) line(cluster_.name(*leader) + " is the leader");
   }
 

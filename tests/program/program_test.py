@@ -1185,7 +1185,8 @@ class Demo(ProgramTest):
         for key, answer in (("l", "clients write through each server"), ("", "writes acknowledged"),
                             ("2", "SIGKILL n2"), ("2", "n2 is back"), ("p", "SIGSTOP n"),
                             ("p", "is resumed"), ("t", "is the leader"), ("s", "3/3 voters"),
-                            ("l", "load stopped after")):
+                            ("l", "load stopped after"), ("1", "SIGKILL n1"), ("2", "SIGKILL n2"),
+                            ("3", "SIGKILL n3"), ("p", "there is no leader")):
             os.write(terminal, key.encode())
             wait_for(answer)
         os.write(terminal, b"q")
