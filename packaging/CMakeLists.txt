@@ -20,7 +20,17 @@ if(TARGET proa)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/proa.service
           DESTINATION lib/systemd/system COMPONENT program)
   install(FILES proa.sysusers RENAME proa.conf DESTINATION lib/sysusers.d COMPONENT program)
-  install(FILES proa.toml DESTINATION ${CMAKE_INSTALL_SYSCONFDIR}/proa COMPONENT program)
+  # The settings follow `cmake --install --prefix` unless they lie outside the prefix, as for /usr.
+  set(settings_folder "\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_SYSCONFDIR}/proa")
+  if(NOT CMAKE_INSTALL_FULL_SYSCONFDIR STREQUAL "${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_SYSCONFDIR}")
+    set(settings_folder ${CMAKE_INSTALL_FULL_SYSCONFDIR}/proa)
+  endif()
+  install(CODE "
+    if(EXISTS \"\$ENV{DESTDIR}${settings_folder}/proa.toml\")
+      message(STATUS \"Keeping: \$ENV{DESTDIR}${settings_folder}/proa.toml\")
+    else()
+      file(INSTALL \"${CMAKE_CURRENT_SOURCE_DIR}/proa.toml\" DESTINATION \"${settings_folder}\")
+    endif()" COMPONENT program)
   install(FILES monitoring/alerts.yaml monitoring/dashboard.json
           DESTINATION ${CMAKE_INSTALL_DATADIR}/proa COMPONENT program)
   install(FILES debian/copyright

@@ -102,6 +102,18 @@ class Installed(Case):
         run("cmake", "--build", build, "--target", "metrics", "inventory")
         self.assertIn("\nmy_orders 2\n", run(build / "metrics"))
 
+    def test_a_second_installation_keeps_the_settings(self) -> None:
+        if not (BUILD / "bin/proa").exists():
+            self.skipTest("this build has no program")
+        install = ("cmake", "--install", BUILD, "--component", "program")
+        run(*install, DESTDIR=str(self.folder))
+        [settings] = self.folder.rglob("proa.toml")
+        [unit] = self.folder.rglob("proa.service")
+        self.assertIn(f"--config /{settings.relative_to(self.folder)}\n", unit.read_text())
+        settings.write_text('name = "n2"\n')
+        run(*install, DESTDIR=str(self.folder))
+        self.assertEqual(settings.read_text(), 'name = "n2"\n')
+
     def test_each_header_needs_only_headers_that_are_installed(self) -> None:
         include = self.prefix / "include"
         headers = sorted(str(path.relative_to(include)) for path in include.rglob("*.hpp"))
