@@ -17,6 +17,11 @@ constexpr std::size_t kReadIndexesPerTrip = 16;
 
 bool is_change(const Call& call) { return std::holds_alternative<ChangeCall>(call); }
 
+bool change_one_server(const Call& one, const Call& other) {
+  return is_change(one) && is_change(other) &&
+         std::get<ChangeCall>(one).change.server.id == std::get<ChangeCall>(other).change.server.id;
+}
+
 bool needs_leader(const Call& call) {
   if (const auto* read = std::get_if<ReadCall>(&call)) return read->level != ReadLevel::stale;
   return std::holds_alternative<ReadIndexCall>(call) || is_change(call);
@@ -47,28 +52,16 @@ CallForwarder::CallForwarder(std::shared_ptr<Runtime> runtime, Duration leader_w
 
 bool CallForwarder::take(Call& call) {
   if (!needs_leader(call)) return false;
-  const auto* const change = std::get_if<ChangeCall>(&call);
-  if (change != nullptr) mark_replaced(change->change.server.id);
-  // A new leader takes the waiting calls back at the end of this turn, in their order.
-  if (around_.core.leads() && (change == nullptr || waiting_.empty())) return false;
+  const bool may_overtake = is_change(call) && !(waiting_.empty() && asked_.empty());
+  if (around_.core.leads() && !may_overtake) return false;
   if (open() >= kOpenCallsMax) {
     refuse(std::move(call), busy_error("too many requests wait for the leader; try again later"));
     return true;
   }
-  waiting_.push_back({.call = std::move(call), .deadline = runtime_->now() + leader_wait_});
+  waiting_.push_back({.call = std::move(call),
+                      .number = ++last_call_,
+                      .deadline = runtime_->now() + leader_wait_});
   return true;
-}
-
-void CallForwarder::mark_replaced(const ServerId& server) {
-  const auto mark = [&server](Requests& requests) {
-    for (Request& request : requests) {
-      const auto* const change = std::get_if<ChangeCall>(&request.call);
-      if (change != nullptr && change->change.server.id == server) request.is_replaced = true;
-    }
-  };
-  mark(waiting_);
-  for (auto& [id, requests] : asked_)
-    mark(requests);
 }
 
 void CallForwarder::send(const std::optional<Server>& leader, Term term) {
@@ -77,20 +70,20 @@ void CallForwarder::send(const std::optional<Server>& leader, Term term) {
   follow_commit_index();
   if (waiting_.empty()) return;
   const Instant now = runtime_->now();
-  if (around_.core.leads()) return take_back();
+  if (around_.core.leads()) take_back(term);
   fail_overdue(now, leader);
   if (leader && pause_until_ <= now) {
     Requests reads;
-    for (Request& request : std::exchange(waiting_, {})) {
+    for (Request& request : take_ready(term)) {
       if (is_change(request.call)) {
-        send_change(std::move(request));
+        send_change(std::move(request), term);
       } else {
         reads.push_back(std::move(request));
       }
     }
     if (const Instant next = next_read_index(); now < next) {
-      waiting_ = std::move(reads);
-      if (!waiting_.empty()) timer_.arm(next);
+      if (!reads.empty()) timer_.arm(next);
+      wait_again(std::move(reads));
     } else if (!reads.empty()) {
       ask_read_index(std::move(reads), term);
     }
@@ -100,8 +93,52 @@ void CallForwarder::send(const std::optional<Server>& leader, Term term) {
   timer_.arm(leader && now < pause_until_ ? std::min(due, pause_until_) : due);
 }
 
-void CallForwarder::take_back() {
-  for (Request& request : std::exchange(waiting_, {})) {
+/// Leaves the changes that must wait, and fails those that are replaced.
+CallForwarder::Requests CallForwarder::take_ready(Term term) {
+  Requests ready = std::exchange(waiting_, {});
+  if (std::ranges::none_of(ready, is_change, &Request::call)) return ready;
+  for (Request& request : std::exchange(ready, {})) {
+    if (request.is_replaced) {
+      refuse(std::move(request.call),
+             refusal(Errc::configuration_changed,
+                     "no leader has taken this call before a later one changed the same server"));
+    } else {
+      (must_wait(request, term) ? waiting_ : ready).push_back(std::move(request));
+    }
+  }
+  return ready;
+}
+
+/// Changes of one server keep their order only on their way to one leader. There they must not wait
+/// for each other: remove_server ends an add_voter that waits.
+bool CallForwarder::must_wait(const Request& request, Term term) const {
+  return is_change(request.call) && std::ranges::any_of(asked_, [&](const auto& each) {
+           const Request& sent = each.second.front();
+           return change_one_server(request.call, sent.call) &&
+                  (sent.sent_in != term || request.number < sent.number);
+         });
+}
+
+/// Repeated after `later`, they would undo it.
+void CallForwarder::replace_earlier_changes(const Request& later) {
+  const auto mark = [&later](Request& request) {
+    if (request.number < later.number && change_one_server(request.call, later.call))
+      request.is_replaced = true;
+  };
+  std::ranges::for_each(waiting_, mark);
+  for (auto& [id, requests] : asked_)
+    mark(requests.front());
+}
+
+void CallForwarder::wait_again(Requests requests) {
+  const bool mixes = !waiting_.empty();
+  std::move(waiting_.begin(), waiting_.end(), std::back_inserter(requests));
+  waiting_ = std::move(requests);
+  if (mixes) std::ranges::sort(waiting_, {}, &Request::number);
+}
+
+void CallForwarder::take_back(Term term) {
+  for (Request& request : take_ready(term)) {
     if (auto* read = std::get_if<ReadCall>(&request.call)) {
       around_.callers.take(std::move(*read));
     } else if (auto* change = std::get_if<ChangeCall>(&request.call)) {
@@ -150,7 +187,8 @@ void CallForwarder::ask_read_index(Requests reads, Term term) {
                             }));
 }
 
-void CallForwarder::send_change(Request change) {
+void CallForwarder::send_change(Request change, Term term) {
+  change.sent_in = term;
   const core::ChangeRequested request = std::get<ChangeCall>(change.call).change;
   Requests one;
   one.push_back(std::move(change));
@@ -167,20 +205,12 @@ void CallForwarder::on_answer(std::uint64_t id, Result<LogIndex> index) {
   open_calls_ -= requests.size();
   around_.turn.request_turn();
   if (!index && may_be_taken_later(index.error())) {
-    if (requests.front().is_replaced) {
-      return refuse(std::move(requests.front().call),
-                    refusal(Errc::configuration_changed,
-                            "a later call changes the same server, so this one is not repeated "
-                            "after: " +
-                                index.error().detail));
-    }
     last_refusal_ = std::move(index).error();
     pause_until_ = runtime_->now() + kForwardPause;
-    std::move(waiting_.begin(), waiting_.end(), std::back_inserter(requests));
-    waiting_ = std::move(requests);
-    std::ranges::sort(waiting_, {}, &Request::deadline);
-    return;
+    return wait_again(std::move(requests));
   }
+  if (is_change(requests.front().call) && (index || index.error().outcome == Outcome::unknown))
+    replace_earlier_changes(requests.front());
   if (index) {
     open_calls_ += requests.size();
     answered_.emplace(*index, std::move(requests));

@@ -33,8 +33,8 @@ class CallForwarder {
   };
   CallForwarder(std::shared_ptr<Runtime> runtime, Duration leader_wait, Surroundings around);
 
-  /// Takes the call if the leader must answer it and this server does not lead. Otherwise returns
-  /// false and does not move from it.
+  /// Takes the call if the leader must answer it and this server does not lead, or if it could
+  /// overtake a change that was taken. Otherwise returns false and does not move from it.
   bool take(Call& call);
   /// Called at the end of a turn's input. `leader`: another server, which leads `term`.
   void send(const std::optional<Server>& leader, Term term);
@@ -47,19 +47,23 @@ class CallForwarder {
  private:
   struct Request {
     Call call;
+    std::uint64_t number = 0;  ///< in the order of the calls
     Instant deadline = {};
-    Term leader_term = {};  ///< of the leader that was asked for a read index
-    /// A later call changes the same server. Repeated after that one, this one would undo it.
-    bool is_replaced = false;
+    Term leader_term = {};     ///< of the leader that was asked for a read index
+    Term sent_in = {};         ///< of a change
+    bool is_replaced = false;  ///< a later change of the same server may have happened
   };
   using Requests = std::vector<Request>;
 
-  void mark_replaced(const ServerId& server);
-  void take_back();
+  Requests take_ready(Term term);
+  bool must_wait(const Request& request, Term term) const;
+  void replace_earlier_changes(const Request& later);
+  void wait_again(Requests requests);
+  void take_back(Term term);
   void fail_overdue(Instant now, const std::optional<Server>& leader);
   Instant next_read_index() const;
   void ask_read_index(Requests reads, Term term);
-  void send_change(Request change);
+  void send_change(Request change, Term term);
   std::uint64_t keep(Requests requests);
   void on_answer(std::uint64_t id, Result<LogIndex> index);
   void follow_commit_index();
@@ -78,6 +82,7 @@ class CallForwarder {
   Instant asked_at_ = {};                       ///< for the last read index
   detail::RoundTrip round_trip_ = {};           ///< of a read index
   std::uint64_t last_id_ = 0;
+  std::uint64_t last_call_ = 0;
   Instant pause_until_ = {};
   Error last_refusal_ = refusal(Errc::not_leader, "no leader is known");
   DeadlineTimer timer_;

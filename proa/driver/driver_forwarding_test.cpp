@@ -14,12 +14,13 @@ struct ScriptedLeader final : LeaderLink {
   void apply(const ForwardedCommand&, Fn<void(Result<Applied>)>) override { ADD_FAILURE(); }
   void read_index(Term, LogIndex, Duration, Fn<void(Result<LogIndex>)>) override { ADD_FAILURE(); }
   void change(const core::ChangeRequested& change, Fn<void(Result<LogIndex>)> done) override {
-    changed.push_back(change.server.id.value);
+    changes +=
+        (change.kind == core::ChangeKind::remove_server ? "-" : "+") + change.server.id.value;
     change_answers.push_back(std::move(done));
   }
 
   Fn<void(Result<LogPosition>)> placed;
-  std::vector<std::string> changed;
+  std::string changes;
   std::vector<Fn<void(Result<LogIndex>)>> change_answers;
 };
 
@@ -94,19 +95,66 @@ TEST_F(DriverForwarding, TheRefusalOfAnEarlierLeaderCausesNoPause) {
   EXPECT_LT(scheduler.now() - refused_at, kForwardPause);
 }
 
-TEST_F(DriverForwarding, ARefusedChangeIsNotRepeatedAfterALaterOneOfTheSameServer) {
-  receive_append({{1}, {1}}, {}, {1});
-  settle();
-  change(core::ChangeKind::add_voter, "d");
+/// `add_voter` of d is on its way to the leader b.
+struct ForwardedChanges : DriverForwarding {
+  ForwardedChanges() {
+    receive_append({{1}, {1}}, {}, {1});
+    settle();
+    change(core::ChangeKind::add_voter, "d");
+  }
+  void answer_change(std::size_t which, const Result<LogIndex>& result) {
+    runtime->loop().post([&] { leader->change_answers.at(which)(result); });
+    const Instant until = scheduler.now() + 2 * kForwardPause;
+    scheduler.at(until, 0, [] {});
+    run_until([&] { return until <= scheduler.now(); });
+  }
+  const Result<LogIndex> not_leader = refused(Errc::not_leader, "b has stepped down");
+};
+
+TEST_F(ForwardedChanges, AreNotRepeatedAfterALaterOneOfTheSameServer) {
   change(core::ChangeKind::add_voter, "e");
   change(core::ChangeKind::remove_server, "d");
-  runtime->loop().post([this] {
-    for (const std::size_t which : {0U, 1U})
-      leader->change_answers[which](refused(Errc::not_leader, "b has stepped down"));
-  });
-  run_until([this] { return leader->changed.size() > 3; });
-  EXPECT_EQ(leader->changed, (std::vector<std::string>{"d", "e", "d", "e"}));
+  answer_change(0, not_leader);
+  answer_change(1, not_leader);
+  EXPECT_EQ(leader->changes, "+d+e-d+e");
+  answer_change(2, LogIndex{5});
+  EXPECT_EQ(leader->changes, "+d+e-d+e");
   EXPECT_EQ(answered(), "configuration_changed");
+}
+
+TEST_F(ForwardedChanges, AreRepeatedInTheirOrderIfAllAreRefused) {
+  change(core::ChangeKind::remove_server, "d");
+  answer_change(1, not_leader);
+  answer_change(0, not_leader);
+  answer_change(2, not_leader);
+  EXPECT_EQ(leader->changes, "+d-d-d+d-d");
+  EXPECT_EQ(answered(), "");
+}
+
+TEST_F(ForwardedChanges, AreRepeatedIfALaterOneHadNoEffect) {
+  change(core::ChangeKind::remove_server, "d");
+  answer_change(0, not_leader);
+  answer_change(1, refused(Errc::invalid_config, "no voter would be left"));
+  EXPECT_EQ(leader->changes, "+d-d+d");
+  EXPECT_EQ(answered(), "invalid_config");
+}
+
+TEST_F(ForwardedChanges, WaitUntilAFormerLeaderHasAnsweredOneOfTheSameServer) {
+  receive_append({{1}, {1}}, {}, {3});
+  settle();
+  change(core::ChangeKind::remove_server, "d");
+  change(core::ChangeKind::remove_server, "e");
+  EXPECT_EQ(leader->changes, "+d-e");
+  answer_change(0, not_leader);
+  EXPECT_EQ(leader->changes, "+d-e+d-d");
+}
+
+TEST_F(ForwardedChanges, WaitForThatAnswerAlsoOnANewLeader) {
+  become_leader();
+  change(core::ChangeKind::add_nonvoter, "d");
+  EXPECT_FALSE(transport->peers.contains("d"));
+  answer_change(0, LogIndex{1});
+  EXPECT_TRUE(transport->peers.contains("d"));
 }
 
 // Otherwise a server of another cluster at the leader's address could answer its calls.
