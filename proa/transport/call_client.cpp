@@ -196,7 +196,8 @@ Result<void> CallOutbound::on_hello(const CallHello& theirs) {
 
 Result<void> CallOutbound::check_server(const CallHello& theirs) const {
   const ServerId& wanted = options_.server;
-  const bool has_id = !wanted.value.empty();
+  // Old versions of hashicorp/raft name a server by its address.
+  const bool has_id = !wanted.value.empty() && wanted.value != listed_.value;
   const std::string at =
       "at " + to_.value + (has_id ? ", the address of " + wanted.value : "") + ", ";
   if (has_id && !theirs.id.value.empty() && theirs.id != wanted)

@@ -184,10 +184,9 @@ class CallServer::Port final : public CallPort {
     options.cluster = {};
     return dial(to, std::move(options));
   }
-  /// Old versions of hashicorp/raft name a server by its address.
   std::unique_ptr<CallPeer> connect_to(const Server& to) override {
     CallOptions options = server_->options;
-    options.server = to.id.value == to.address.value ? ServerId{} : to.id;
+    options.server = to.id;
     return dial(to.address, std::move(options));
   }
 

@@ -87,7 +87,7 @@ TEST_F(Calls, OfATransportAskItsAddressProviderForEachConnection) {
   };
   const auto catalogue = std::make_shared<Catalogue>();
   NetTransport transport{runtime, layer("a"), {.addresses = catalogue}};
-  const auto peer = transport.calls()->connect_to({.id = {"b"}, .address = {"old"}});
+  const auto peer = transport.calls()->connect_to({.id = {"old"}, .address = {"old"}});
   const auto ask = [&] {
     peer->call(kEcho, {}, 1s, [&](const Result<SharedBytes>& answer) {
       heard = answer ? "answer" : answer.error().detail;

@@ -61,8 +61,8 @@ struct NetOptions {
   std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();
   std::shared_ptr<ServerAddressProvider> addresses = {};  ///< nullptr: those in the configuration
   /// Carries the calls that followers forward: CallServer::port() of a program that has a
-  /// CallServer on the port of Raft, with CallOptions::addresses. nullptr: the transport has one of
-  /// its own.
+  /// CallServer on the port of Raft. Give that one the same `addresses`. nullptr: the transport has
+  /// one of its own.
   std::shared_ptr<CallPort> calls = {};
 };
 
