@@ -1,5 +1,6 @@
 #include "proa/node/detail/leader_text.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "proa/transport/call_codec.hpp"
@@ -9,8 +10,9 @@ namespace {
 
 constexpr Duration kAnswerLimit = std::chrono::seconds{3};
 constexpr Duration kRetryPause = std::chrono::seconds{1};
-/// A server of hashicorp/raft closes each connection before the handshake, and a broken line some.
-constexpr int kClosedConnectionsMax = 3;
+/// The pause doubles with each connection that is closed before its handshake. A broken line does
+/// that to some. A server of hashicorp/raft does it to all, and logs an error for each.
+constexpr Duration kClosedPauseMax = std::chrono::hours{1};
 
 }  // namespace
 
@@ -45,7 +47,7 @@ void LeaderText::follow(const std::optional<Server>& leader) {
   leader_ = *leader;
   if (leader_.id == parts_.self) return set(parts_.own);
   peer_ = parts_.port->connect_to(leader_);
-  closed_connections_ = 0;
+  pause_ = kRetryPause;
   ask();
 }
 
@@ -57,7 +59,7 @@ void LeaderText::ask() {
               });
 }
 
-/// A leader of hashicorp/raft, or one that publishes no text, does not know the call.
+/// A leader that publishes no text does not know the call.
 void LeaderText::on_answer(const Result<SharedBytes>& answer) {
   if (answer) {
     CallReader reader{*answer};
@@ -65,14 +67,13 @@ void LeaderText::on_answer(const Result<SharedBytes>& answer) {
     if (reader.finish("the text of the leader")) set(text);
     return;
   }
-  if (answer.error().code == Errc::unsupported_protocol &&
-      (peer_->is_greeted() || ++closed_connections_ == kClosedConnectionsMax))
-    return;
-  retry_ =
-      parts_.runtime->start_timer(parts_.runtime->now() + kRetryPause, [weak = weak_from_this()] {
-        const auto self = weak.lock();
-        if (self != nullptr && self->peer_ != nullptr) self->ask();
-      });
+  const bool is_unknown = answer.error().code == Errc::unsupported_protocol;
+  if (is_unknown && peer_->is_greeted()) return;
+  pause_ = is_unknown ? std::min(2 * pause_, kClosedPauseMax) : kRetryPause;
+  retry_ = parts_.runtime->start_timer(parts_.runtime->now() + pause_, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self != nullptr && self->peer_ != nullptr) self->ask();
+  });
 }
 
 void LeaderText::set(const std::string& text) {

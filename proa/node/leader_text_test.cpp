@@ -68,18 +68,20 @@ struct TextOfALeader : ::testing::Test {
       LeaderText::Parts{.runtime = runtime, .port = port, .self = {"a"}, .publisher = publisher});
 };
 
-TEST_F(TextOfALeader, IsKnownAfterAConnectionThatWasReset) {
-  port->failures = 1;
-  follow_for(2s);
+TEST_F(TextOfALeader, IsKnownAfterConnectionsThatWereReset) {
+  port->failures = 3;
+  follow_for(15s);
   EXPECT_EQ(publisher->status().leader_published, "port 1");
   publisher->on_end();
   EXPECT_EQ(publisher->status().leader_published, "");
 }
 
 // A server of hashicorp/raft logs an error for each of these connections.
-TEST_F(TextOfALeader, IsAskedForThreeTimesIfItClosesEachConnection) {
+TEST_F(TextOfALeader, IsAskedForLessAndLessOftenIfItClosesEachConnection) {
   follow_for(1h);
-  EXPECT_EQ(port->calls, 3);
+  EXPECT_EQ(port->calls, 11);
+  run_for(10h);
+  EXPECT_EQ(port->calls, 21);
 }
 
 TEST_F(TextOfALeader, IsAskedForOnceIfItPublishesNone) {

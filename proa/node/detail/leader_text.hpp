@@ -41,7 +41,7 @@ class LeaderText : public std::enable_shared_from_this<LeaderText> {
   Server leader_ = {};
   std::unique_ptr<CallPeer> peer_ = {};
   TimerId retry_ = {};
-  int closed_connections_ = 0;  ///< by this leader, before the handshake
+  Duration pause_ = {};  ///< before `retry_`
 };
 
 }  // namespace proa
