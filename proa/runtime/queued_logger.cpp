@@ -57,13 +57,14 @@ class QueuedLogger::Queue {
     }
   }
 
-  /// Gives the other logger up, unless the thread may use it. The process may end before the
-  /// thread.
-  std::shared_ptr<Logger> end() {
-    const std::lock_guard lock(mutex_);
+  /// Waits until the thread has released the other logger, unless that one is blocked. The process
+  /// may end before the thread.
+  void end() {
+    std::unique_lock lock(mutex_);
     ended_ = true;
     changed_.notify_all();
-    return passed_ + dropped_ == added_ ? std::move(to_) : nullptr;
+    if (passed_ + dropped_ == added_)
+      changed_.wait_for(lock, kSilenceMax, [this] { return released_; });
   }
 
   /// On the thread.
@@ -71,7 +72,7 @@ class QueuedLogger::Queue {
     std::unique_lock lock(mutex_);
     for (;;) {
       changed_.wait(lock, [this] { return ended_ || !lines_.empty(); });
-      if (ended_) return;
+      if (ended_) break;
       const Line line = std::move(lines_.front());
       lines_.pop_front();
       const std::uint64_t missing = dropped_ - std::exchange(reported_, dropped_);
@@ -81,6 +82,11 @@ class QueuedLogger::Queue {
       ++passed_;
       changed_.notify_all();
     }
+    lock.unlock();
+    to_.reset();
+    lock.lock();
+    released_ = true;
+    changed_.notify_all();
   }
 
  private:
@@ -99,6 +105,7 @@ class QueuedLogger::Queue {
   std::condition_variable changed_;
   std::deque<Line> lines_;
   bool ended_ = false;
+  bool released_ = false;  ///< `to_`
   std::uint64_t added_ = 0;
   std::uint64_t passed_ = 0;
   std::uint64_t dropped_ = 0;

@@ -13,8 +13,8 @@ namespace proa {
 /// program reads its pipe, does not stop the server. make_logger has such a thread already.
 ///
 /// Beyond `lines_max` waiting lines the oldest are dropped; a line tells how many. The destructor
-/// returns once all lines are passed on, or if the other logger takes none for a second. Only then
-/// does the thread keep that logger, until it returns. Threads: any.
+/// returns once all lines are passed on and the other logger is released, or if that one blocks for
+/// a second. The thread then keeps it until it returns. Threads: any.
 class QueuedLogger final : public Logger {
  public:
   static constexpr std::size_t kLinesMax = 8192;
