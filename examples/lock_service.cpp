@@ -76,8 +76,8 @@ class LockService : public proa::Fsm {
     std::int64_t number = 0;  // seconds or token
     words >> action >> name >> owner >> std::ws;
     const bool has_number = words.good();
-    words >> number >> std::ws;
-    const bool locks = action == "lock" && words.eof() && number >= 1 && number <= 86400;
+    words >> number;
+    const bool locks = action == "lock" && number >= 1 && number <= 86400;
     if (owner.empty() || (!locks && action != "unlock"))
       return "write: lock NAME OWNER SECONDS (1 to 86400), or unlock NAME OWNER [TOKEN]";
 
@@ -102,12 +102,22 @@ class LockService : public proa::Fsm {
   std::map<std::string, Lock> locks_ = {};
 };
 
+/// Such as `1h`. The state machine must not check it: commands in the log have to keep their
+/// effect.
+bool has_unit(const std::string& command) {
+  std::istringstream words{command};
+  std::string word;
+  std::int64_t seconds = 0;
+  return words >> word >> word >> word >> seconds && words >> word;
+}
+
 std::string answer(proa::Raft& raft, const std::string& line) {
   if (line == "snapshot") {
     const auto stored = raft.snapshot().get();
     return stored ? "stored up to entry " + proa::to_string(stored->last.index)
                   : proa::to_string(stored.error());
   }
+  if (line.starts_with("lock ") && has_unit(line)) return "write the time as a number of seconds";
   const auto applied = raft.apply(proa::bytes_of(line)).within(std::chrono::seconds{15}).get();
   return applied ? std::any_cast<std::string>(applied->response) : proa::to_string(applied.error());
 }

@@ -53,7 +53,7 @@ class LockService(Case):
         self.start(PROGRAM, free_addresses(1), ["n1"])
         self.lock("n1", "lock printer alice 60 ")
         for time in ("1h", "10 minutes"):
-            self.assertIn("write: lock NAME", self.servers["n1"].ask(f"lock scanner alice {time}"))
+            self.assertIn("number of seconds", self.servers["n1"].ask(f"lock scanner alice {time}"))
 
     def test_delayed_commands_do_not_end_a_later_lock(self) -> None:
         self.start(PROGRAM, free_addresses(1), ["n1"])
