@@ -20,10 +20,9 @@ if(TARGET proa)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/proa.service
           DESTINATION lib/systemd/system COMPONENT program)
   install(FILES proa.sysusers RENAME proa.conf DESTINATION lib/sysusers.d COMPONENT program)
-  # The settings follow `cmake --install --prefix` unless they lie outside the prefix, as for /usr.
-  set(settings_folder "\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_SYSCONFDIR}/proa")
-  if(NOT CMAKE_INSTALL_FULL_SYSCONFDIR STREQUAL "${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_SYSCONFDIR}")
-    set(settings_folder ${CMAKE_INSTALL_FULL_SYSCONFDIR}/proa)
+  set(settings_folder ${CMAKE_INSTALL_SYSCONFDIR}/proa)
+  if(NOT IS_ABSOLUTE ${settings_folder})
+    set(settings_folder "\${CMAKE_INSTALL_PREFIX}/${settings_folder}")  # of `cmake --install --prefix`
   endif()
   install(CODE "
     if(EXISTS \"\$ENV{DESTDIR}${settings_folder}/proa.toml\")
