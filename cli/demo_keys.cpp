@@ -17,6 +17,7 @@ constexpr const char* kKeys =
     "keys: [1-3] kill or restart a server   [p] pause or resume the leader   [l] load\n"
     "      [t] hand leadership over   [s] status   [q] quit";
 constexpr int kReportMilliseconds = 1000;
+constexpr Duration kLeaderWait = std::chrono::seconds{2};  // no key works meanwhile
 
 /// Reads single keys from the terminal, without waiting for Enter.
 class Keyboard {
@@ -44,8 +45,6 @@ class Keyboard {
 };
 
 /// Threads: one.
-constexpr Duration kLeaderWait = std::chrono::seconds{2};  // no key works meanwhile
-
 class Keys {
  public:
   explicit Keys(DemoCluster& cluster) : cluster_(cluster) {}
