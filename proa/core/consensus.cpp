@@ -139,6 +139,13 @@ void Consensus::reload(Instant now, const ReloadableConfig& config) {
   const Instant before = election_deadline_;
   reset_election_deadline(now, is_follower() ? config.heartbeat_timeout : config.election_timeout);
   election_deadline_ = std::min(election_deadline_, before);
+  Leader* const leader = leading();
+  if (leader == nullptr) return;
+  for (Progress& peer : leader->peers) {
+    peer.heartbeat_at = std::min(peer.heartbeat_at, now + config.heartbeat_timeout / 5);
+    if (peer.backoff_until)
+      peer.backoff_until = std::min(*peer.backoff_until, now + config.heartbeat_timeout);
+  }
 }
 
 void Consensus::on(Instant now, const DeadlineReached&) {

@@ -267,6 +267,15 @@ TEST(Reload, ShortensARunningDeadline) {
   EXPECT_LT(server.deadline(), t0 + 100ms);
 }
 
+TEST(Reload, ShortensTheTimeUntilTheNextHeartbeat) {
+  Consensus leader = test::server({});
+  elect(leader);
+  leader.step(late(), DeadlineReached{});
+  ASSERT_GT(leader.deadline(), late() + 2ms);
+  leader.reload(late(), {.heartbeat_timeout = 10ms, .election_timeout = 10ms});
+  EXPECT_LE(leader.deadline(), late() + 2ms);
+}
+
 // A candidate waits for the election timeout, a follower for the heartbeat timeout.
 TEST(Reload, ShortensTheTimeoutOfACandidate) {
   Consensus follower = test::server({});
