@@ -83,6 +83,9 @@ class [[nodiscard]] Future {
   /// operation itself continues.
   Future within(Duration limit);
 
+  /// That of the loop; nullptr if the Promise has none. Call it before get, then or within.
+  const std::shared_ptr<Runtime>& runtime() const { return shared_->runtime; }
+
  private:
   friend class Promise<T>;
   using Stage = future_detail::Stage;

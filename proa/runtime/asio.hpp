@@ -9,6 +9,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/version.hpp>
 #include <memory>
+#include <type_traits>
 #include <utility>
 
 #include "proa/port/future.hpp"
@@ -58,18 +59,25 @@ struct AsioWait {
   std::atomic<bool> is_complete = false;
 };
 
+/// A handler without an executor of its own runs on the loop of `runtime`, as after a result.
 template <class Wait>
-void end_on_cancellation([[maybe_unused]] const std::shared_ptr<Wait>& wait) {
+void end_on_cancellation([[maybe_unused]] const std::shared_ptr<Wait>& wait,
+                         [[maybe_unused]] const std::shared_ptr<Runtime>& runtime) {
 #if BOOST_VERSION >= 107700
   auto slot = boost::asio::get_associated_cancellation_slot(wait->handler);
   if (!slot.is_connected()) return;
   // The slot may outlive the executor's context, so it owns nothing.
-  slot.assign([weak = std::weak_ptr{wait}](auto type) {
+  slot.assign([weak = std::weak_ptr{wait}, of_future = std::weak_ptr{runtime}](auto type) {
     const auto open = weak.lock();
     if (open == nullptr || !(type & boost::asio::cancellation_type::terminal)) return;
-    boost::asio::post(open->executor, [open] {
+    const auto cancel = [open] {
       open->complete(fail(Errc::deadline, "the wait was cancelled; the operation goes on"));
-    });
+    };
+    using NoExecutor = boost::asio::associated_executor_t<decltype(cancel)>;
+    if (std::is_same_v<typename Wait::HandlerExecutor, NoExecutor>) {
+      if (const auto on = of_future.lock()) return on->loop().post(cancel);
+    }
+    boost::asio::post(open->executor, cancel);
   });
 #endif
 }
@@ -85,7 +93,7 @@ auto async_get(Future<T> future, CompletionToken&& token) {
   return boost::asio::async_initiate<CompletionToken, void(Result<T>)>(
       []<class Handler>(Handler handler, Future<T> awaited) {
         auto wait = std::make_shared<future_detail::AsioWait<T, Handler>>(std::move(handler));
-        future_detail::end_on_cancellation(wait);
+        future_detail::end_on_cancellation(wait, awaited.runtime());
         std::move(awaited).then([wait = std::move(wait)](Result<T> result) mutable {
           const auto on = wait->executor;
           boost::asio::dispatch(on, [wait = std::move(wait), result = std::move(result)]() mutable {

@@ -6,6 +6,7 @@
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/bind_executor.hpp>
 #include <boost/asio/cancellation_signal.hpp>
+#include <future>
 #include <vector>
 
 #include "proa/runtime/asio.hpp"
@@ -41,6 +42,19 @@ TEST_F(CancelledAsyncGet, EndsOnceWithAnUnknownOutcomeAndLetsTheContextEnd) {
   ASSERT_EQ(results.size(), 1U);
   EXPECT_EQ(results[0].error().code, Errc::deadline);
   EXPECT_EQ(results[0].error().outcome, Outcome::unknown);
+}
+
+TEST(CancelledAsyncGetOfAPlainCallback, RunsItOnTheLoop) {
+  const auto runtime = make_runtime().value();
+  asio::cancellation_signal signal;
+  Promise<int> promise{runtime};
+  std::promise<bool> on_loop;
+  const auto callback = [&](const Result<int>&) { on_loop.set_value(runtime->on_loop()); };
+  async_get(promise.future(), asio::bind_cancellation_slot(signal.slot(), callback));
+  signal.emit(asio::cancellation_type::terminal);
+  EXPECT_TRUE(on_loop.get_future().get());
+  Fn<void()> complete = [&] { promise.complete(7); };
+  runtime->run_on_loop(complete);
 }
 
 // The operation cannot be taken back.
