@@ -47,6 +47,9 @@ class PoolLane final : public LaneExecutor {
 
   void post(Fn<void()> task) override { pool_.enqueue(state_, {.run = std::move(task)}); }
   void post_short(Fn<void()> task) override { pool_.enqueue_short(state_, std::move(task)); }
+  void post_marker(Fn<void()> task) override {
+    pool_.enqueue(state_, {.run = std::move(task), .is_marker = true});
+  }
 
  private:
   LanePool& pool_;
@@ -141,7 +144,7 @@ void LanePool::give_to_threads(const std::shared_ptr<LaneState>& lane) {
 
 void LanePool::make_ready(const std::shared_ptr<LaneState>& lane) {
   lane->taken = true;
-  (lane->lane == Lane::snapshot ? ready_background_ : ready_).push_back(lane);
+  (lane->next_is_background() ? ready_background_ : ready_).push_back(lane);
 }
 
 /// idle_threads_ includes threads that were woken but do not run yet, so it is compared with the
@@ -192,7 +195,7 @@ void LanePool::work() {
 }
 
 void LanePool::run_one(Lock& lock, const std::shared_ptr<LaneState>& lane) {
-  const bool background = lane->lane == Lane::snapshot;
+  const bool background = lane->next_is_background();
   if (background) ++background_running_;
   LaneState::Task task = std::move(lane->queue.front());
   lane->queue.pop_front();

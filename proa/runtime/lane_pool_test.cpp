@@ -260,12 +260,16 @@ TEST_F(Lanes, SnapshotsDoNotTakeTheThreadsOfTheOthers) {
       snapshots.push_back(runtime->make_lane(Lane::snapshot));
       snapshots.back()->post([go] { go.wait(); });
     }
+    snapshots.push_back(runtime->make_lane(Lane::snapshot));
     log = runtime->make_lane(Lane::log);
   };
   runtime->run_on_loop(make);
   std::promise<void> written;
   log->post([&] { written.set_value(); });
   written.get_future().wait();
+  std::promise<void> reached;  // a node that stops does not wait for the snapshots of others
+  snapshots.back()->post_marker([&] { reached.set_value(); });
+  reached.get_future().wait();
   release.set_value();
   Fn<void()> destroy = [&] {
     snapshots.clear();
