@@ -85,6 +85,19 @@ Result<void> bootstrap_if_new(const OpenOptions& options, Stores stores) {
   return bootstrap_cluster(options.config, stores, options.cluster);
 }
 
+void warn_if_moved(const OpenOptions& options, const Configuration& stored) {
+  const Server& self = *self_in(options);
+  const Server* const known = stored.find(self.id);
+  if (known == nullptr || known->address == self.address || options.net.addresses != nullptr)
+    return;
+  Logger& logger = *options.config.logger;
+  if (!logger.enabled(LogLevel::warn)) return;
+  logger.log(LogLevel::warn, "this server is at " + self.address.value +
+                                 ", but the cluster knows it at " + known->address.value +
+                                 "; if it has moved, call add_voter or add_nonvoter on the leader "
+                                 "with the new address");
+}
+
 }  // namespace
 
 Result<Configuration> parse_configuration(std::string_view text) {
@@ -155,8 +168,10 @@ Result<std::unique_ptr<Raft>> open(Result<OpenOptions> options, std::shared_ptr<
   PROA_TRY(bootstrap_if_new(
       *options,
       {.logs = *storage.logs, .stable = *storage.stable, .snapshots = *storage.snapshots}));
-  return Raft::create(options->config, std::move(fsm), storage.logs, storage.stable,
-                      storage.snapshots, std::move(transport));
+  PROA_TRY(auto raft, Raft::create(options->config, std::move(fsm), storage.logs, storage.stable,
+                                   storage.snapshots, std::move(transport)));
+  warn_if_moved(*options, raft->status().latest_configuration.configuration);
+  return raft;
 }
 
 int report(const Error& error) {

@@ -18,8 +18,9 @@ namespace proa {
 /// Options of open().
 struct OpenOptions {
   std::string directory = {};  ///< for the server's data; created if it is missing
-  /// The servers that bootstrap the cluster, the same list on each. After that the list is ignored:
-  /// Raft::add_voter, add_nonvoter and remove_server change the configuration.
+  /// The servers that bootstrap the cluster, the same list on each. After that it only provides
+  /// this server's address: Raft::add_voter, add_nonvoter and remove_server change the
+  /// configuration.
   Configuration cluster = {};
   /// Do not bootstrap; wait until the leader of a running cluster adds this server. `cluster` then
   /// only provides this server's address. Set it on founders too after their first start: one that
