@@ -115,7 +115,7 @@ ClusterId cluster_of(const Configuration& configuration) {
 }
 
 Result<void> renew_cluster(StableStore& store, const Configuration& configuration, LogIndex last,
-                           ClusterId in_data) {
+                           ClusterId in_data, std::uint64_t nonce) {
   PROA_TRY(std::uint64_t before, load_number(store, kClusterBeforeKey));
   PROA_TRY(const std::uint64_t recovered_at, load_number(store, kRecoveredAtKey));
   if (before == 0) {
@@ -124,7 +124,7 @@ Result<void> renew_cluster(StableStore& store, const Configuration& configuratio
   }
   if (before == 0) before = in_data.value;
   if (before == 0) return {};
-  const std::uint64_t renewed = crc64(big_endian(before), cluster_of(configuration).value);
+  const std::uint64_t renewed = crc64(big_endian(before), cluster_of(configuration).value) ^ nonce;
   return store.set(std::array{number(kClusterKey, std::max<std::uint64_t>(renewed, 1)),
                               number(kClusterBeforeKey, before), number(kRecoveredFromKey, before),
                               number(kRecoveredAtKey, last.value)});

@@ -38,11 +38,11 @@ Result<void> save_server_id(StableStore& store, const ServerId& id);
 /// matter, so servers that are bootstrapped one by one agree.
 ClusterId cluster_of(const Configuration& configuration);
 /// Gives recovered data a new identity, so that servers which were left out cannot come back. It
-/// depends on the old one and on `configuration` only, however often it is called for data that
-/// ends at `last`, so all recovered servers agree. `in_data` is the old one in snapshot or log,
-/// used if the stable store has none. Data without an identity stays without.
+/// depends on the old one, `configuration` and `nonce` only, however often it is called for data
+/// that ends at `last`, so all recovered servers agree. `in_data` is the old one in snapshot or
+/// log, used if the stable store has none. Data without an identity stays without.
 Result<void> renew_cluster(StableStore& store, const Configuration& configuration, LogIndex last,
-                           ClusterId in_data = {});
+                           ClusterId in_data = {}, std::uint64_t nonce = 0);
 /// For a start with data, or without. Without data a server belongs to no cluster.
 Result<void> settle_cluster(StableStore& store, HardState& state, bool has_data);
 /// A recovery changes identity, snapshots and log one after another. No server may start in

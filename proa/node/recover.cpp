@@ -75,13 +75,13 @@ Result<void> settle_hard_state(StableStore& stable, Term last) {
 }
 
 /// Writes the state first: after an error in that, such as a full disk, the server can still start.
-Result<void> store(Fsm& fsm, Stores stores, const SnapshotMeta& meta) {
+Result<void> store(Fsm& fsm, Stores stores, const SnapshotMeta& meta, std::uint64_t nonce) {
   PROA_TRY(const std::unique_ptr<Fsm::Snapshot> state, fsm.snapshot());
   PROA_TRY(const std::unique_ptr<SnapshotSink> sink, stores.snapshots.create(meta));
   PROA_TRY(driver::write_snapshot(*state, *sink));
   PROA_TRY(driver::begin_recovery(stores.stable, meta.last.term));
   PROA_TRY(driver::renew_cluster(stores.stable, meta.configuration.configuration, meta.last.index,
-                                 meta.cluster));
+                                 meta.cluster, nonce));
   PROA_TRY(sink->close());
   PROA_TRY(const std::vector<SnapshotMeta> stored, stores.snapshots.list());
   if (!stored.empty() && stored.front().last == meta.last &&
@@ -98,6 +98,11 @@ Result<void> store(Fsm& fsm, Stores stores, const SnapshotMeta& meta) {
 
 Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
                              const Configuration& configuration) {
+  return recover_cluster(config, fsm, stores, configuration, 0);
+}
+
+Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
+                             const Configuration& configuration, std::uint64_t nonce) {
   PROA_TRY(validate(config));
   FsmGuard guarded{std::shared_ptr<Fsm>{std::shared_ptr<void>{}, &fsm}, config.logger};
   PROA_TRY(validate(configuration));
@@ -130,7 +135,8 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
   PROA_TRY(store(guarded, stores,
                  {.last = last,
                   .configuration = {.configuration = configuration, .index = {1}},
-                  .cluster = cluster}));
+                  .cluster = cluster},
+                 nonce));
   PROA_TRY(settle_hard_state(stores.stable, last.term));
   PROA_TRY(driver::forget_log_end(stores.stable));
   PROA_TRY(stores.logs.write({.restart_after = last}));

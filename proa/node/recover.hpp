@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+
 #include "proa/node/bootstrap.hpp"
 #include "proa/port/fsm.hpp"
 
@@ -14,5 +16,11 @@ namespace proa {
 /// state; corrupt; unsupported_protocol; io_error.
 Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
                              const Configuration& configuration);
+
+/// The same, with `nonce` as a part of the new cluster's identity. Draw it at random for each
+/// recovery, and give all its servers the same one. Otherwise two recoveries from copies of one
+/// directory make clusters that take each other's servers for their own. 0: none.
+Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
+                             const Configuration& configuration, std::uint64_t nonce);
 
 }  // namespace proa

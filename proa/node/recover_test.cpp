@@ -143,6 +143,19 @@ TEST_F(Recovery, RenewsAnIdentityThatOnlyTheSnapshotHas) {
   EXPECT_EQ(driver::load_hard_state(other)->cluster, renewed);
 }
 
+// Data that is recovered again in place gets the identity that a copy of it would get.
+TEST_F(Recovery, GivesEachNonceAnIdentityOfItsOwn) {
+  store({{1}, {3}}, "s");
+  ASSERT_TRUE(driver::save(stable, HardState{.term = {7}, .cluster = {7}}));
+  const auto identity = [this](std::uint64_t nonce) {
+    EXPECT_TRUE(recover_cluster(config(), fsm, stores(), alone(), nonce));
+    return driver::load_hard_state(stable)->cluster;
+  };
+  const ClusterId first = identity(1);
+  EXPECT_NE(identity(2), first);
+  EXPECT_EQ(identity(1), first);
+}
+
 TEST_F(Recovery, IsRefusedWhereThereIsNothing) {
   const Result<void> done = recover_cluster(config(), fsm, stores(), alone());
   ASSERT_FALSE(done);

@@ -4,6 +4,7 @@
 
 #include "kv/store.hpp"
 #include "proa/node/recover.hpp"
+#include "proa/runtime/asio_runtime.hpp"
 #include "server/process/data_directory.hpp"
 #include "server/process/former_members.hpp"
 
@@ -83,10 +84,13 @@ Result<void> Recovery::run(const Configuration& servers, std::shared_ptr<Logger>
   config.local_id = id();
   config.logger = std::move(logger);
   kv::Store store;
+  // Several servers must arrive at one identity, each by itself.
+  PROA_TRY(const auto runtime, make_runtime());
+  const std::uint64_t nonce = servers.servers.size() == 1 ? runtime->seed() : 0;
   PROA_TRY(recover_cluster(
       config, store,
-      {.logs = *storage.logs, .stable = *storage.stable, .snapshots = *storage.snapshots},
-      servers));
+      {.logs = *storage.logs, .stable = *storage.stable, .snapshots = *storage.snapshots}, servers,
+      nonce));
   return directory->persist_done();
 }
 

@@ -5,6 +5,7 @@
 """
 
 import json
+import shutil
 import subprocess
 import sys
 import unittest
@@ -56,6 +57,20 @@ class RepeatedRecovery(membership_test.MembershipTest):
             self.assertEqual(self.recover_with(cluster, name, "n2"), "")
         cluster.start_all()
         self.assertEqual(self.until_answered(cluster.client("n2"), "GET", "k"), "v")
+
+    def test_from_a_copy_makes_another_cluster_than_the_first_one(self) -> None:
+        cluster = self.with_a_key(size=2)
+        wipe(cluster, "n2")
+        cluster.close()
+        copy = shutil.copytree(cluster.member("n1").data, cluster.directory / "copy")
+        self.assertEqual(recover(cluster, "n1").returncode, OK)
+        cluster.start("n1")
+        cluster.start("n2").wait_line("is a voter")
+        cluster.close()
+        cluster.members[0] = cluster.members[0]._replace(data=copy)
+        self.assertEqual(recover(cluster, "n1").returncode, OK)
+        cluster.start_all()
+        cluster.running["n1"].wait_line("its requests are refused")
 
 
 class LeftOutServer(membership_test.MembershipTest):
