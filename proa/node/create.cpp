@@ -178,7 +178,6 @@ Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<drive
   auto inner = std::make_unique<Raft::Inner>();
   inner->transport = parts.transport;
   inner->runtime = parts.transport->runtime();
-  inner->kept = {parts.fsm, parts.logs, parts.stable, parts.snapshots};
   inner->inbox = std::make_shared<driver::Inbox>(limits_of(parts.config));
   inner->publisher = std::make_shared<Publisher>(inner->runtime, parts.config.logger);
   inner->config = parts.config;

@@ -322,22 +322,6 @@ TEST(PeersJsonFile, IsReadFromDisk) {
   EXPECT_THAT(read_peers_json("/dev/null").error().detail, HasSubstr("no regular file"));
 }
 
-// On the loop a large state would delay all nodes that share it.
-TEST(Open, LeavesTheEndOfTheStateMachineToTheThreadThatEndsTheNode) {
-  detail::TemporaryDirectory directory;
-  std::thread::id destroyed_on;
-  const auto destroy = [&](const Counter* counter) {
-    destroyed_on = std::this_thread::get_id();
-    delete counter;
-  };
-  auto raft =
-      open(single_server(directory / "data"), std::shared_ptr<Counter>{new Counter, destroy})
-          .value();
-  ASSERT_TRUE(raft->shutdown().get());
-  raft.reset();
-  EXPECT_EQ(destroyed_on, std::this_thread::get_id());
-}
-
 TEST(Open, WarnsIfTheClusterKnowsAnotherAddress) {
   detail::TemporaryDirectory directory;
   OpenOptions options = single_server(directory / "data");

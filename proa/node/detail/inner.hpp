@@ -1,7 +1,6 @@
 #pragma once
 
 #include <utility>
-#include <vector>
 
 #include "proa/base/guarded.hpp"
 #include "proa/driver/driver.hpp"
@@ -15,9 +14,6 @@ namespace proa {
 struct Raft::Inner {
   std::shared_ptr<Runtime> runtime = {};
   std::shared_ptr<Transport> transport = {};
-  /// State machine and stores. Their destructors may take long, so the loop is not their last
-  /// owner.
-  std::vector<std::shared_ptr<void>> kept = {};
   std::shared_ptr<driver::Inbox> inbox = {};
   std::shared_ptr<Publisher> publisher = {};
   std::shared_ptr<driver::Driver> driver = {};
