@@ -32,6 +32,11 @@ Outcome outcome_once_sent(const Call& call) {
   return is_change(call) ? Outcome::unknown : Outcome::not_executed;
 }
 
+Error replaced_error() {
+  return refusal(Errc::configuration_changed,
+                 "no leader has taken this call before a later one changed the same server");
+}
+
 Error missing_entry_error(const Call& call, LogIndex index, Duration wait) {
   const std::string why = "this server has not got entry " + to_string(index) + " within " +
                           to_string(wait) + ", and knows no leader; it is cut off or was removed";
@@ -66,17 +71,19 @@ bool CallForwarder::take(Call& call) {
 
 void CallForwarder::send(const std::optional<Server>& leader, Term term) {
   if (leader != leader_) pause_until_ = {};
+  if (leader != leader_ || term != term_) ++link_;
   leader_ = leader;
+  term_ = term;
   follow_commit_index();
   if (waiting_.empty()) return;
   const Instant now = runtime_->now();
-  if (around_.core.leads()) take_back(term);
+  if (around_.core.leads()) take_back();
   fail_overdue(now, leader);
   if (leader && pause_until_ <= now) {
     Requests reads;
-    for (Request& request : take_ready(term)) {
+    for (Request& request : take_ready()) {
       if (is_change(request.call)) {
-        send_change(std::move(request), term);
+        send_change(std::move(request));
       } else {
         reads.push_back(std::move(request));
       }
@@ -94,28 +101,26 @@ void CallForwarder::send(const std::optional<Server>& leader, Term term) {
 }
 
 /// Leaves the changes that must wait, and fails those that are replaced.
-CallForwarder::Requests CallForwarder::take_ready(Term term) {
+CallForwarder::Requests CallForwarder::take_ready() {
   Requests ready = std::exchange(waiting_, {});
   if (std::ranges::none_of(ready, is_change, &Request::call)) return ready;
   for (Request& request : std::exchange(ready, {})) {
     if (request.is_replaced) {
-      refuse(std::move(request.call),
-             refusal(Errc::configuration_changed,
-                     "no leader has taken this call before a later one changed the same server"));
+      refuse(std::move(request.call), replaced_error());
     } else {
-      (must_wait(request, term) ? waiting_ : ready).push_back(std::move(request));
+      (must_wait(request) ? waiting_ : ready).push_back(std::move(request));
     }
   }
   return ready;
 }
 
-/// Changes of one server keep their order only on their way to one leader. There they must not wait
+/// Changes of one server keep their order only on one link to a leader. There they must not wait
 /// for each other: remove_server ends an add_voter that waits.
-bool CallForwarder::must_wait(const Request& request, Term term) const {
+bool CallForwarder::must_wait(const Request& request) const {
   return is_change(request.call) && std::ranges::any_of(asked_, [&](const auto& each) {
            const Request& sent = each.second.front();
            return change_one_server(request.call, sent.call) &&
-                  (sent.sent_in != term || request.number < sent.number);
+                  (sent.link != link_ || request.number < sent.number);
          });
 }
 
@@ -137,8 +142,8 @@ void CallForwarder::wait_again(Requests requests) {
   if (mixes) std::ranges::sort(waiting_, {}, &Request::number);
 }
 
-void CallForwarder::take_back(Term term) {
-  for (Request& request : take_ready(term)) {
+void CallForwarder::take_back() {
+  for (Request& request : take_ready()) {
     if (auto* read = std::get_if<ReadCall>(&request.call)) {
       around_.callers.take(std::move(*read));
     } else if (auto* change = std::get_if<ChangeCall>(&request.call)) {
@@ -153,8 +158,11 @@ void CallForwarder::take_back(Term term) {
 void CallForwarder::fail_overdue(Instant now, const std::optional<Server>& leader) {
   const auto first = std::ranges::find_if(
       waiting_, [now](const Request& request) { return now < request.deadline; });
-  for (auto overdue = waiting_.begin(); overdue != first; ++overdue)
-    refuse(std::move(overdue->call), forwarding_error(last_refusal_, leader, leader_wait_));
+  for (auto overdue = waiting_.begin(); overdue != first; ++overdue) {
+    refuse(std::move(overdue->call), overdue->is_replaced
+                                         ? replaced_error()
+                                         : forwarding_error(last_refusal_, leader, leader_wait_));
+  }
   waiting_.erase(waiting_.begin(), first);
 }
 
@@ -187,8 +195,8 @@ void CallForwarder::ask_read_index(Requests reads, Term term) {
                             }));
 }
 
-void CallForwarder::send_change(Request change, Term term) {
-  change.sent_in = term;
+void CallForwarder::send_change(Request change) {
+  change.link = link_;
   const core::ChangeRequested request = std::get<ChangeCall>(change.call).change;
   Requests one;
   one.push_back(std::move(change));

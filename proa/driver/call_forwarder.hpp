@@ -50,20 +50,20 @@ class CallForwarder {
     std::uint64_t number = 0;  ///< in the order of the calls
     Instant deadline = {};
     Term leader_term = {};     ///< of the leader that was asked for a read index
-    Term sent_in = {};         ///< of a change
+    std::uint64_t link = 0;    ///< on which a change was sent
     bool is_replaced = false;  ///< a later change of the same server may have happened
   };
   using Requests = std::vector<Request>;
 
-  Requests take_ready(Term term);
-  bool must_wait(const Request& request, Term term) const;
+  Requests take_ready();
+  bool must_wait(const Request& request) const;
   void replace_earlier_changes(const Request& later);
   void wait_again(Requests requests);
-  void take_back(Term term);
+  void take_back();
   void fail_overdue(Instant now, const std::optional<Server>& leader);
   Instant next_read_index() const;
   void ask_read_index(Requests reads, Term term);
-  void send_change(Request change, Term term);
+  void send_change(Request change);
   std::uint64_t keep(Requests requests);
   void on_answer(std::uint64_t id, Result<LogIndex> index);
   void follow_commit_index();
@@ -74,7 +74,9 @@ class CallForwarder {
   const Duration leader_wait_;
   Surroundings around_;
   std::optional<Server> leader_ = {};
-  Requests waiting_;                            ///< oldest first
+  Term term_ = {};
+  std::uint64_t link_ = 0;  ///< counts the changes of these two; each begins a new connection
+  Requests waiting_;        ///< oldest first
   std::map<std::uint64_t, Requests> asked_;     ///< each shares one answer of the leader
   std::multimap<LogIndex, Requests> answered_;  ///< until that index is known here as committed
   std::size_t open_calls_ = 0;                  ///< in asked_ and answered_

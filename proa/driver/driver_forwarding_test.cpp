@@ -139,14 +139,23 @@ TEST_F(ForwardedChanges, AreRepeatedIfALaterOneHadNoEffect) {
   EXPECT_EQ(answered(), "invalid_config");
 }
 
-TEST_F(ForwardedChanges, WaitUntilAFormerLeaderHasAnsweredOneOfTheSameServer) {
-  receive_append({{1}, {1}}, {}, {3});
+// The leader is the same, also its term, but the connection is another one.
+TEST_F(ForwardedChanges, WaitUntilAFormerLinkHasAnsweredOneOfTheSameServer) {
+  run_until([this] { return transport->peers.contains("b"); });  // it asks for pre-votes
+  receive_append({{1}, {1}}, {}, {1});
   settle();
   change(core::ChangeKind::remove_server, "d");
   change(core::ChangeKind::remove_server, "e");
   EXPECT_EQ(leader->changes, "+d-e");
   answer_change(0, not_leader);
   EXPECT_EQ(leader->changes, "+d-e+d-d");
+}
+
+TEST_F(ForwardedChanges, WaitForThatAnswerAlsoIfTheLeaderHasANewTerm) {
+  receive_append({{1}, {1}}, {}, {3});
+  settle();
+  change(core::ChangeKind::remove_server, "d");
+  EXPECT_EQ(leader->changes, "+d");
 }
 
 TEST_F(ForwardedChanges, WaitForThatAnswerAlsoOnANewLeader) {
