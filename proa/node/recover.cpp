@@ -98,11 +98,11 @@ Result<void> store(Fsm& fsm, Stores stores, const SnapshotMeta& meta, std::uint6
 
 Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
                              const Configuration& configuration) {
-  return recover_cluster(config, fsm, stores, configuration, 0);
+  return recover_cluster_with_nonce(config, fsm, stores, configuration, 0);
 }
 
-Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
-                             const Configuration& configuration, std::uint64_t nonce) {
+Result<void> recover_cluster_with_nonce(const Config& config, Fsm& fsm, Stores stores,
+                                        const Configuration& configuration, std::uint64_t nonce) {
   PROA_TRY(validate(config));
   FsmGuard guarded{std::shared_ptr<Fsm>{std::shared_ptr<void>{}, &fsm}, config.logger};
   PROA_TRY(validate(configuration));

@@ -20,7 +20,7 @@ Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
 /// The same, with `nonce` as a part of the new cluster's identity. Draw it at random for each
 /// recovery, and give all its servers the same one. Otherwise two recoveries from copies of one
 /// directory make clusters that take each other's servers for their own. 0: none.
-Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
-                             const Configuration& configuration, std::uint64_t nonce);
+Result<void> recover_cluster_with_nonce(const Config& config, Fsm& fsm, Stores stores,
+                                        const Configuration& configuration, std::uint64_t nonce);
 
 }  // namespace proa

@@ -148,7 +148,7 @@ TEST_F(Recovery, GivesEachNonceAnIdentityOfItsOwn) {
   store({{1}, {3}}, "s");
   ASSERT_TRUE(driver::save(stable, HardState{.term = {7}, .cluster = {7}}));
   const auto identity = [this](std::uint64_t nonce) {
-    EXPECT_TRUE(recover_cluster(config(), fsm, stores(), alone(), nonce));
+    EXPECT_TRUE(recover_cluster_with_nonce(config(), fsm, stores(), alone(), nonce));
     return driver::load_hard_state(stable)->cluster;
   };
   const ClusterId first = identity(1);

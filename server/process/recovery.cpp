@@ -87,7 +87,7 @@ Result<void> Recovery::run(const Configuration& servers, std::shared_ptr<Logger>
   // Several servers must arrive at one identity, each by itself.
   PROA_TRY(const auto runtime, make_runtime());
   const std::uint64_t nonce = servers.servers.size() == 1 ? runtime->seed() : 0;
-  PROA_TRY(recover_cluster(
+  PROA_TRY(recover_cluster_with_nonce(
       config, store,
       {.logs = *storage.logs, .stable = *storage.stable, .snapshots = *storage.snapshots}, servers,
       nonce));
