@@ -3,6 +3,7 @@
 #include "proa/node/detail/forwarded_calls.hpp"
 
 #include "proa/node/detail/cluster_fixture_test.hpp"
+#include "proa/testing/faults/open_calls.hpp"
 #include "proa/testing/sim/sim_streams.hpp"
 #include "proa/transport/call_client.hpp"
 #include "proa/transport/call_codec.hpp"
@@ -135,6 +136,38 @@ TEST_P(LeaderOfForwardedCalls, TakesNoCommandThatItHasTakenOrRefusedBefore) {
   ASSERT_TRUE(await(raft(leader).leadership_transfer()));
   EXPECT_EQ(send(8, 1), "unknown");
   EXPECT_EQ(send(8, 2), "not executed");
+}
+
+/// Followers add and remove one server, in quick succession, while leaders change and crash.
+TEST_P(LeaderOfForwardedCalls, TellsTheTruthAboutChangesAndKeepsTheirOrder) {
+  using Kind = testing::Change::Kind;
+  const Server absent{.id = {"absent"}, .address = {"absent:1"}};
+  Random random{GetParam()};
+  testing::OpenCalls calls{*cluster};
+  cluster->on_crash([&calls](std::size_t server) { calls.server_crashed(server); });
+  int succeeded = 0;
+  for (int round = 0; round < 100; ++round) {
+    const std::size_t leader = wait_for_leader();
+    const std::size_t asking = follower(leader);
+    const std::uint64_t disturbed_before = random.below(4);
+    const bool crashes = random.below(4) == 0;
+    for (std::uint64_t call = 0; call < 4; ++call) {
+      if (call == disturbed_before && crashes) cluster->crash(leader, testing::Crash::process);
+      if (call == disturbed_before && !crashes) watch(raft(leader).leadership_transfer());
+      calls.change(
+          asking,
+          {.kind = call % 2 == 0 ? Kind::add_nonvoter : Kind::remove_server, .server = absent},
+          [&succeeded](const Result<LogIndex>& result) { succeeded += result ? 1 : 0; });
+      run_for(std::chrono::microseconds{1U << random.below(16)});
+    }
+    if (crashes) cluster->start(leader);
+    run_for(1s);
+  }
+  run_for(20s);
+  EXPECT_EQ(calls.describe(), "");
+  EXPECT_EQ(cluster->invariants().changes().contradiction(), std::nullopt);
+  EXPECT_GT(succeeded, 200);
+  cluster->on_crash(nullptr);
 }
 
 }  // namespace

@@ -1,10 +1,10 @@
 proa_library(testing
   LAYER   5
   DEPS    base model port wire store transport driver node
-  HEADERS check/checked_fsm.hpp check/checked_snapshots.hpp check/checked_stores.hpp
-          check/checked_transport.hpp check/command_checker.hpp check/coverage.hpp
-          check/detail/core_probe.hpp check/detail/resources.hpp check/history_drawing.hpp
-          check/invariants.hpp check/linearizability.hpp check/log_model.hpp
+  HEADERS check/change_checker.hpp check/checked_fsm.hpp check/checked_snapshots.hpp
+          check/checked_stores.hpp check/checked_transport.hpp check/command_checker.hpp
+          check/coverage.hpp check/detail/core_probe.hpp check/detail/resources.hpp
+          check/history_drawing.hpp check/invariants.hpp check/linearizability.hpp check/log_model.hpp
           check/memory_snapshot.hpp check/shadow.hpp cluster.hpp faults/blocked_work.hpp
           faults/clocks.hpp
           faults/disk_corruption.hpp faults/disk_faults.hpp faults/fault_injector.hpp
@@ -22,8 +22,9 @@ proa_library(testing
           sim/shared_content.hpp sim/sim_clock.hpp sim/sim_disk.hpp sim/sim_file.hpp
           sim/sim_file_system.hpp sim/sim_lane.hpp sim/sim_network.hpp sim/sim_runtime.hpp
           sim/sim_stream.hpp sim/sim_streams.hpp sim/tape.hpp watched_fsm.hpp world.hpp
-  SOURCES check/checked_snapshots.cpp check/checked_stores.cpp check/checked_transport.cpp
-          check/command_checker.cpp check/coverage.cpp check/history_drawing.cpp
+  SOURCES check/change_checker.cpp check/checked_snapshots.cpp check/checked_stores.cpp
+          check/checked_transport.cpp check/command_checker.cpp check/coverage.cpp
+          check/history_drawing.cpp
           check/history_text.cpp check/invariants.cpp check/invariants_configurations.cpp
           check/invariants_coverage.cpp check/invariants_elections.cpp check/invariants_messages.cpp
           check/invariants_snapshots.cpp check/linearizability.cpp check/log_model.cpp
@@ -43,7 +44,8 @@ proa_library(testing
           sim/shared_content.cpp sim/sim_disk.cpp sim/sim_file.cpp sim/sim_file_system.cpp
           sim/sim_lane.cpp sim/sim_network.cpp sim/sim_runtime.cpp sim/sim_stream.cpp
           sim/sim_streams.cpp sim/tape.cpp watched_fsm.cpp world.cpp
-  TESTS   check/command_checker_test.cpp check/coverage_test.cpp check/invariants_snapshots_test.cpp
+  TESTS   check/change_checker_test.cpp check/command_checker_test.cpp check/coverage_test.cpp
+          check/invariants_snapshots_test.cpp
           check/invariants_test.cpp check/linearizability_test.cpp check/resources_test.cpp
           cluster_reports_test.cpp cluster_snapshots_test.cpp
           cluster_test.cpp faults/disk_corruption_test.cpp faults/disk_faults_test.cpp

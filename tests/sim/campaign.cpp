@@ -51,6 +51,7 @@ class Campaign {
     if (good && run_.heal_and_settle()) {
       oracle_.check_nothing_is_lost(oracle_.last_applied());
       check_states_are_equal();
+      check_changes();
     }
     SeedReport seen = report();
     seen.crashes_under_fire = crashes_under_fire;
@@ -120,6 +121,13 @@ class Campaign {
       cluster().invariants().violated("replicas differ: at the end " + id.value +
                                       " has another state than the leader");
     }
+  }
+
+  /// After interrupted restores there is no one log of committed entries.
+  void check_changes() {
+    if (plan_.restores.are_interrupted) return;
+    if (const auto wrong = cluster().invariants().changes().contradiction())
+      cluster().invariants().violated("changes of the members: " + *wrong);
   }
 
   testing::SimCluster& cluster() { return run_.cluster(); }

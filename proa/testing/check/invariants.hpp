@@ -9,6 +9,7 @@
 
 #include "proa/model/messages.hpp"
 #include "proa/port/fsm.hpp"
+#include "proa/testing/check/change_checker.hpp"
 #include "proa/testing/check/coverage.hpp"
 #include "proa/testing/check/shadow.hpp"
 #include "proa/testing/replay/journal.hpp"
@@ -52,6 +53,7 @@ class Invariants {
   std::optional<std::size_t> newest_leader() const;           ///< the leader of the newest term
   void set_journal(Journal* journal) { journal_ = journal; }  ///< nullptr: none
   Journal* journal() const { return journal_; }
+  ChangeChecker& changes() { return changes_; }  ///< it is told each committed configuration
   Coverage& coverage() { return coverage_; }
   const Coverage& coverage() const { return coverage_; }
   std::optional<std::size_t> number_of(const ServerId& id) const;
@@ -235,6 +237,7 @@ class Invariants {
   Journal* journal_ = nullptr;
   CheckCounters counters_;
   Coverage coverage_;
+  ChangeChecker changes_;
   bool allows_lost_restores_ = false;  ///< then committed_ stays empty
 };
 

@@ -247,7 +247,10 @@ void Invariants::commit_advances(ServerShadow& by, LogIndex to, const char* how)
                       ", but no server has entry " + to_string(index));
     }
     committed_.push_back(*facts);
-    if (facts->kind == EntryKind::configuration) committed_configurations_.push_back(index);
+    if (facts->kind != EntryKind::configuration) continue;
+    committed_configurations_.push_back(index);
+    const auto members = configurations_.find({.term = facts->term, .index = index});
+    if (members != configurations_.end()) changes_.committed(index, members->second);
   }
   if (to > known) committed_in_.resize(to.value, committed(to)->term);
   if (to > known && by.leading) {

@@ -103,6 +103,7 @@ void Invariants::recovers(std::size_t server) {
   recovering_ = server;
   committed_configurations_.clear();
   configurations_.clear();
+  changes_.recovered();
 }
 
 /// Called when the log is open, because only then it is known whether the last write survived.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -34,6 +35,9 @@ class OpenCalls {
       answered(result);
     });
   }
+  /// Calls the running server `at`, follows the call, and tells Invariants::changes of it.
+  void change(std::size_t at, const Change& change,
+              std::function<void(const Result<LogIndex>&)> answered);
   void server_crashed(std::size_t server);
 
   /// How many must be answered once all faults have ended.

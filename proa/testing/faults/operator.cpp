@@ -54,15 +54,13 @@ void Operator::change(std::size_t at) {
 /// An order that removes a vote names the configuration that it is based on. Otherwise two orders
 /// at once could remove two votes.
 void Operator::change_member(std::size_t at, const Server& server) {
-  Raft& raft = *cluster_.raft(at);
-  const ConfigurationAt seen = raft.status().latest_configuration;
+  const ConfigurationAt seen = cluster_.raft(at)->status().latest_configuration;
   const LogIndex based_on = random_.percent(50) ? seen.index : LogIndex{};
   const bool first_choice = random_.percent(60);
   const bool may_lose_a_voter = seen.configuration.voters() > kVotersMin && seen.index > LogIndex{};
   if (seen.configuration.has_vote(server.id) && may_lose_a_voter) {
     if (first_choice) return remove(at, server.id, seen.index);
-    return follow_change({.at = at, .what = "demote_voter of " + server.id.value},
-                         raft.demote_voter(server.id, seen.index), server.id);
+    return ask(at, {.kind = Change::Kind::demote_voter, .server = server, .based_on = seen.index});
   }
   const bool is_nonvoter =
       seen.configuration.is_member(server.id) && !seen.configuration.has_vote(server.id);
@@ -71,19 +69,12 @@ void Operator::change_member(std::size_t at, const Server& server) {
 }
 
 void Operator::add(std::size_t at, const Server& server, bool as_voter, LogIndex based_on) {
-  Raft& raft = *cluster_.raft(at);
-  if (as_voter) {
-    return follow_change(
-        {.at = at, .what = "add_voter of " + server.id.value, .new_voter = server.id},
-        raft.add_voter(server, based_on), server.id);
-  }
-  follow_change({.at = at, .what = "add_nonvoter of " + server.id.value},
-                raft.add_nonvoter(server, based_on), server.id);
+  const Change::Kind kind = as_voter ? Change::Kind::add_voter : Change::Kind::add_nonvoter;
+  ask(at, {.kind = kind, .server = server, .based_on = based_on});
 }
 
 void Operator::remove(std::size_t at, const ServerId& server, LogIndex based_on) {
-  follow_change({.at = at, .what = "remove_server of " + server.value},
-                cluster_.raft(at)->remove_server(server, based_on), server);
+  ask(at, {.kind = Change::Kind::remove_server, .server = {.id = server}, .based_on = based_on});
 }
 
 /// A member whose machine was replaced.
@@ -104,14 +95,20 @@ bool Operator::can_vote(const Server& server) const {
 void Operator::transfer(std::size_t at) {
   std::optional<ServerId> to;
   if (random_.percent(50)) to = cluster_.server(any_server()).id;
-  follow({.at = at, .what = "leadership_transfer"},
-         cluster_.raft(at)->leadership_transfer(std::move(to)), [this] { ++counters_.transfers; });
+  open_.follow({.at = at, .what = "leadership_transfer"},
+               cluster_.raft(at)->leadership_transfer(std::move(to)),
+               [this](const Result<void>& result) {
+                 count_result(cluster_.invariants().coverage(), result);
+                 ++(result ? counters_.transfers : counters_.refused);
+               });
 }
 
-void Operator::follow_change(OpenCalls::Call call, Future<LogIndex> future, ServerId subject) {
-  const std::size_t at = call.at;
-  follow(std::move(call), std::move(future),
-         [this, at, subject = std::move(subject)] { changed(at, subject); });
+void Operator::ask(std::size_t at, const Change& change) {
+  open_.change(at, change, [this, at, subject = change.server.id](const Result<LogIndex>& result) {
+    count_result(cluster_.invariants().coverage(), result);
+    if (result) return changed(at, subject);
+    ++counters_.refused;
+  });
 }
 
 void Operator::changed(std::size_t at, const ServerId& subject) {
@@ -134,15 +131,6 @@ void Operator::add_again(std::size_t at, const ServerId& removed) {
   if (!number || cluster_.raft(at) == nullptr) return;
   const Server& server = cluster_.server(*number);
   add(at, server, can_vote(server), {});
-}
-
-template <class T>
-void Operator::follow(OpenCalls::Call call, Future<T> future, std::function<void()> succeeded) {
-  open_.follow(std::move(call), std::move(future),
-               [this, succeeded = std::move(succeeded)](const Result<T>& result) {
-                 count_result(cluster_.invariants().coverage(), result);
-                 result ? succeeded() : static_cast<void>(++counters_.refused);
-               });
 }
 
 }  // namespace proa::testing

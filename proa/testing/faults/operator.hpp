@@ -53,9 +53,7 @@ class Operator {
   void transfer(std::size_t at);
   void changed(std::size_t at, const ServerId& subject);
   void add_again(std::size_t at, const ServerId& removed);
-  template <class T>
-  void follow(OpenCalls::Call call, Future<T> future, std::function<void()> succeeded);
-  void follow_change(OpenCalls::Call call, Future<LogIndex> future, ServerId subject);
+  void ask(std::size_t at, const Change& change);
   std::size_t any_server() { return random_.below(cluster_.size()); }
 
   SimCluster& cluster_;

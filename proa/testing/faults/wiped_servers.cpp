@@ -44,8 +44,9 @@ void WipedServers::inject(std::size_t /*fault*/, bool enabled) {
   if (seen.configuration.is_member(id)) {
     if (!may_remove(*leader, server)) return;
     announce(server, "removed, to be wiped");
-    return follow({.at = *leader, .what = "remove_server of " + id.value},
-                  cluster_.raft(*leader)->remove_server(id, seen.index), counters_.removed);
+    return ask(*leader,
+               {.kind = Change::Kind::remove_server, .server = {.id = id}, .based_on = seen.index},
+               counters_.removed);
   }
   if (!is_forgotten(server)) return;
   announce(server, "wiped");
@@ -106,17 +107,13 @@ void WipedServers::wipe(std::size_t server, Crash kind) {
 }
 
 void WipedServers::add(std::size_t leader, const Server& server) {
-  Raft& raft = *cluster_.raft(leader);
-  if (may_vote_at_once_) {
-    return follow({.at = leader, .what = "add_voter of " + server.id.value, .new_voter = server.id},
-                  raft.add_voter(server, {}), counters_.added);
-  }
-  follow({.at = leader, .what = "add_nonvoter of " + server.id.value},
-         raft.add_nonvoter(server, {}), counters_.added);
+  const Change::Kind kind =
+      may_vote_at_once_ ? Change::Kind::add_voter : Change::Kind::add_nonvoter;
+  ask(leader, {.kind = kind, .server = server}, counters_.added);
 }
 
-void WipedServers::follow(OpenCalls::Call call, Future<LogIndex> change, std::uint64_t& succeeded) {
-  open_.follow(std::move(call), std::move(change), [&succeeded](const Result<LogIndex>& done) {
+void WipedServers::ask(std::size_t at, const Change& change, std::uint64_t& succeeded) {
+  open_.change(at, change, [&succeeded](const Result<LogIndex>& done) {
     if (done) ++succeeded;
   });
 }

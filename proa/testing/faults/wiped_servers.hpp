@@ -40,7 +40,7 @@ class WipedServers final : public PeriodicInjector {
   bool is_forgotten(std::size_t server) const;
   void wipe(std::size_t server, Crash kind);
   void add(std::size_t leader, const Server& server);
-  void follow(OpenCalls::Call call, Future<LogIndex> change, std::uint64_t& succeeded);
+  void ask(std::size_t at, const Change& change, std::uint64_t& succeeded);
 
   bool may_vote_at_once_;
   OpenCalls open_{cluster_};
