@@ -48,6 +48,7 @@ class Consensus {
   /// configurations only if they may have changed.
   void refresh(View& view) const;
   bool leads() const { return leading() != nullptr; }
+  bool transfers() const { return leads() && leading()->transfer; }
   ClusterId cluster() const { return hard_state_.cluster; }  ///< 0: not known yet
   LogIndex commit_index() const { return commit_index_; }
   LogIndex durable_index() const {
@@ -245,7 +246,8 @@ class Consensus {
   void send_timeout_now_if_ready(Instant now);
   void check_transfer(Instant now, Leader& leader);
   void end_transfer(Leader& leader, std::optional<Error> error);
-  void transfer_request_failed(Instant now, Leader& leader, const PeerId& to);
+  bool change_target(Instant now, Leader& leader);
+  void transfer_request_failed(Instant now, Leader& leader, const RequestFailed& failed);
   Error transfer_in_progress() const;
 
   // stalls.cpp: a leader whose disk or state machine hangs, or whose entries reach no majority

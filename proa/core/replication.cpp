@@ -204,7 +204,7 @@ void Consensus::on(Instant now, const RequestFailed& failed) {
       give_vote_if_due(now, *leader, *peer);
     }
   }
-  if (failed.what.kind == SentKind::timeout_now) transfer_request_failed(now, *leader, failed.to);
+  transfer_request_failed(now, *leader, failed);
   if (failed.what.kind != SentKind::append) return;
   append_failed(now, failed.to, failed.what);
   // Another leader would get the same refusal.

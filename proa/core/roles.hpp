@@ -37,7 +37,10 @@ struct Transfer {
   ProposalId id = {};  ///< 0: no caller waits, see Consensus::check_stalls
   ServerId target = {};
   Instant deadline = {};
-  bool timeout_now_sent = false;
+  bool timeout_now_sent = false;        ///< to `target`
+  bool has_told_one = false;            ///< also an earlier target, which may campaign after all
+  Instant may_change_until = {};        ///< its target, if the caller has named none
+  std::vector<ServerId> given_up = {};  ///< earlier targets
 };
 
 /// A user's snapshot that is being stored and restored. The leader appends nothing meanwhile.

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -18,6 +19,7 @@ void Consensus::on(Instant now, const TransferRequested& requested) {
                                                : best_voter(now, *leader, Prefer::applied_log);
   if (!target) return fail_proposal(requested.id, 1, target.error());
   begin_transfer(now, *leader, requested.id, *target);
+  if (!requested.to) leader->transfer->may_change_until = now + options_.election_timeout;
   advance_commit(now);  // during a transfer, a majority commits without this server's disk
 }
 
@@ -57,6 +59,8 @@ Result<ServerId> Consensus::best_voter(Instant now, const Leader& leader, Prefer
   };
   const Progress* best = nullptr;
   for (const Progress& peer : leader.peers) {
+    if (leader.transfer && std::ranges::count(leader.transfer->given_up, peer.server.id) > 0)
+      continue;
     if (peer.has_vote() && (best == nullptr || rank(*best) < rank(peer))) best = &peer;
   }
   if (best == nullptr) return refused(Errc::peer_unreachable, "cannot find peer");
@@ -76,7 +80,7 @@ void Consensus::send_timeout_now_if_ready(Instant now) {
   if (transfer.id != ProposalId{} && commit_index_ < last_index()) return;
   send(transfer.target, TimeoutNowRequest{.leader = options_.self},
        {.term = leader->term, .kind = SentKind::timeout_now});
-  transfer.timeout_now_sent = true;
+  transfer.timeout_now_sent = transfer.has_told_one = true;
   transfer.deadline = now + options_.election_timeout;
 }
 
@@ -85,7 +89,7 @@ void Consensus::check_transfer(Instant now, Leader& leader) {
   end_transfer(
       leader,
       Error{.code = Errc::deadline,
-            .outcome = leader.transfer->timeout_now_sent ? Outcome::unknown : Outcome::not_executed,
+            .outcome = leader.transfer->has_told_one ? Outcome::unknown : Outcome::not_executed,
             .detail = "leadership transfer timeout: " + leader.transfer->target.value +
                       " did not become the leader in time"});
   begin_waiting_changes(now);  // they waited for the transfer; the next commit may be far off
@@ -100,10 +104,32 @@ void Consensus::end_transfer(Leader& leader, std::optional<Error> error) {
   effects_.complete.push_back({.first = caller, .error = std::move(error)});
 }
 
-void Consensus::transfer_request_failed(Instant now, Leader& leader, const PeerId& to) {
-  const bool is_current =
-      leader.transfer && leader.transfer->timeout_now_sent && leader.transfer->target == to;
-  if (!is_current) return;
+/// The target may have stopped a moment before the leader chose it. The next one has what is left
+/// of the time for the first step. A transfer that could fail at once waits for no voter that lags.
+bool Consensus::change_target(Instant now, Leader& leader) {
+  Transfer& transfer = *leader.transfer;
+  if (transfer.may_change_until <= now) return false;
+  transfer.given_up.push_back(transfer.target);
+  const Result<ServerId> other = best_voter(now, leader, Prefer::applied_log);
+  const Progress* const peer = other ? leader.find(*other) : nullptr;
+  const LogIndex needed = transfer.timeout_now_sent ? last_index() : LogIndex{};
+  if (peer == nullptr || !answered_lately(now, *peer) || peer->match_index < needed) {
+    transfer.given_up.pop_back();
+    return false;
+  }
+  transfer.target = *other;
+  transfer.deadline = transfer.may_change_until;
+  transfer.timeout_now_sent = false;
+  send_timeout_now_if_ready(now);
+  return true;
+}
+
+void Consensus::transfer_request_failed(Instant now, Leader& leader, const RequestFailed& failed) {
+  const PeerId& to = failed.to;
+  if (!leader.transfer || leader.transfer->target != to) return;
+  const bool is_told = leader.transfer->timeout_now_sent;
+  if (failed.what.kind != (is_told ? SentKind::timeout_now : SentKind::heartbeat)) return;
+  if (change_target(now, leader) || !is_told) return;
   end_transfer(leader, Error{.code = Errc::peer_unreachable,
                              .detail = "failed to make TimeoutNow RPC to " + to.value});
   begin_waiting_changes(now);

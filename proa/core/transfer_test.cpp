@@ -160,6 +160,42 @@ TEST(Transfer, EndsWhenTheTargetCannotBeReached) {
   EXPECT_EQ(ended[0].error->code, Errc::peer_unreachable);
 }
 
+RequestFailed failed(const ServerId& to, SentKind kind) {
+  return {.to = to, .what = {.term = {2}, .kind = kind}};
+}
+
+TEST(Transfer, WithoutATargetTriesEachVoterOnce) {
+  Consensus server = test::server({});
+  const std::vector<Sent> sent = elect(server);
+  server.step(late(), acknowledged(b, sent[0]));
+  server.step(late(), acknowledged(c, sent[1]));
+  server.step(late(), TransferRequested{.id = {7}});
+  EXPECT_EQ(timeout_nows(server.take_effects()), (std::vector{timeout_now_to(b)}));
+  server.step(late(), failed(b, SentKind::timeout_now));
+  const Effects second = server.take_effects();
+  EXPECT_EQ(timeout_nows(second), (std::vector{timeout_now_to(c)}));
+  EXPECT_TRUE(second.complete.empty());
+  server.step(late(), failed(c, SentKind::timeout_now));
+  const Effects last = server.take_effects();
+  EXPECT_TRUE(timeout_nows(last).empty());
+  ASSERT_EQ(last.complete.size(), 1U);
+  EXPECT_EQ(last.complete[0].error->code, Errc::peer_unreachable);
+}
+
+TEST(Transfer, LeavesAnUnreachableTargetOnlyIfTheCallerHasNamedNone) {
+  for (const std::optional<ServerId>& to : {std::optional<ServerId>{}, std::optional{b}}) {
+    Consensus server = test::server({});
+    const std::vector<Sent> sent = elect(server);
+    server.step(late(), TransferRequested{.id = {7}, .to = to});
+    server.step(late(), acknowledged(c, sent[1]));
+    EXPECT_TRUE(timeout_nows(server.take_effects()).empty());
+    server.step(late(), failed(b, SentKind::heartbeat));
+    const Effects effects = server.take_effects();
+    EXPECT_EQ(timeout_nows(effects), to ? std::vector<Send>{} : std::vector{timeout_now_to(c)});
+    EXPECT_TRUE(effects.complete.empty());
+  }
+}
+
 // The previous change was committed during the transfer, so no later commit starts the next one.
 TEST(Transfer, ThatFailsStartsWaitingChanges) {
   for (const bool in_time : {false, true}) {
