@@ -216,6 +216,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   std::uint64_t turns_ = 0;  ///< counted with a probe only
   Life life_ = Life::running;
   std::optional<core::ProposalId> hand_over_ = {};  ///< the transfer before this server leaves
+  bool awaits_transfer_ = false;                    ///< hand_over_ waits for the end of another
   std::optional<LogIndex> leave_after_ = {};        ///< stops once this index is applied
   std::vector<Promise<void>> shutdown_waits_;
   std::size_t lanes_to_drain_ = 0;

@@ -182,17 +182,18 @@ TEST_F(DriverBeforeItsSync, GivesItsDiskTimeOfItsOwnAfterASlowTransfer) {
   EXPECT_EQ(last_on_disk(), LogIndex{4});
 }
 
-// The stop waits for that transfer instead of its own, and the server leads until the limit.
+// The stop waits for that transfer. Its own then fails too.
 TEST_F(DriverBeforeItsSync, WritesWhatItHasAnsweredAfterTheFailedTransferOfACaller) {
+  commit();
+  commit();
+  ASSERT_EQ(answered(), "ok3 ok4");
   EXPECT_EQ(inbox->push(TransferCall{.promise = Promise<void>{runtime}}), Inbox::Pushed::wake_loop);
   runtime->loop().post([this] { driver->take_calls(); });
   settle();
   shut_down();
-  follow_for(3 * Config{}.election_timeout - kStall / 2);
-  runtime->block_lane_until(Lane::log, scheduler.now() + kStall);
-  commit();
-  commit();
-  ASSERT_EQ(answered(), "ok3 ok4");
+  follow_for(kStall / 2);
+  EXPECT_EQ(inbox->push(Proposal{}), Inbox::Pushed::closed);
+  EXPECT_EQ(last_on_disk(), LogIndex{2});
   run_until([this] { return listener->has_ended; });
   EXPECT_EQ(last_on_disk(), LogIndex{4});
 }

@@ -8,8 +8,8 @@ namespace proa::driver {
 namespace {
 
 /// A leader that leaves has three election timeouts to hand over and to apply what is committed. A
-/// transfer takes up to two. A log that lacks applied entries then has three more, and so have the
-/// tasks that run at the stop.
+/// transfer takes up to two; a second one gets the rest. A log that lacks applied entries then has
+/// three more, and so have the tasks that run at the stop.
 Duration hand_over_limit(const Config& config) { return multiplied(config.election_timeout, 3); }
 
 /// Followers send commands to a former leader until they hear of the next term. A refusal lets them
@@ -34,11 +34,11 @@ void Driver::hand_over() {
   step(core::TransferRequested{.id = *hand_over_});
 }
 
-/// A transfer that a caller has started serves as well. leave_if_due() notices when it has ended.
+/// A transfer that is under way serves as well. If it fails, leave_if_due() begins another.
 void Driver::on_hand_over_end(const core::Completion& completion) {
-  const bool is_under_way =
+  awaits_transfer_ =
       completion.error && completion.error->code == Errc::leadership_transfer_in_progress;
-  if (!is_under_way) leave_when_applied();
+  if (!awaits_transfer_) leave_when_applied();
 }
 
 /// Callers that wait for committed entries still get their responses. A server that still leads
@@ -73,6 +73,10 @@ void Driver::warn_if_log_lags() const {
 void Driver::leave_if_due() {
   if (!running()) return;
   if (hand_over_ && !core_.leads()) leave_when_applied();
+  if (awaits_transfer_ && !leave_after_ && !core_.transfers()) {
+    awaits_transfer_ = false;
+    step(core::TransferRequested{.id = *hand_over_});
+  }
   if (!leave_after_ || applier_.applied() < *leave_after_ || applied_before_sync()) return;
   if (forwarders_ && !core_.leads()) {
     parts_.inbox->close();

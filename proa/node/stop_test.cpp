@@ -30,6 +30,37 @@ TEST_P(StoppingWithBusyLanes, ALeaderSaysAtOnceThatItLeadsNoMore) {
   EXPECT_EQ(status(leader).leader, std::nullopt);
 }
 
+struct AStoppingLeader : SimulatedServers {
+  /// Long before an election timeout has passed since it has stopped.
+  void expect_successor_of(std::size_t leader) {
+    ASSERT_TRUE(await(raft(leader).shutdown()));
+    run_for(raft(leader).reloadable_config().heartbeat_timeout / 4);
+    EXPECT_NE(cluster->leader().value_or(leader), leader);
+  }
+};
+INSTANTIATE_TEST_SUITE_P(LanesInlineAndNot, AStoppingLeader, ::testing::Range<std::uint64_t>(1, 4));
+
+TEST_P(AStoppingLeader, HandsOverAfterAFailedTransferOfACaller) {
+  found({.servers = 5, .founders = 5});
+  const std::size_t leader = wait_for_leader();
+  const std::size_t down = follower(leader);
+  cluster->crash(down, testing::Crash::process);
+  add(leader, 1);
+  const auto transfer = watch(raft(leader).leadership_transfer(cluster->server(down).id));
+  expect_successor_of(leader);
+  EXPECT_EQ(transfer->value().error().code, Errc::deadline);
+}
+
+TEST_P(AStoppingLeader, HandsOverAlthoughTheFirstVoterHasJustStopped) {
+  found({.servers = 5, .founders = 5, .adjust = [](testing::SimClusterOptions& options) {
+           options.wire = testing::Wire::bytes;
+         }});
+  const std::size_t leader = wait_for_leader();
+  run_for(1s);
+  cluster->crash(leader == 0 ? 1 : 0, testing::Crash::process);
+  expect_successor_of(leader);
+}
+
 struct Stopping : MemoryServers {};
 
 TEST_F(Stopping, IsToldOnce) {
