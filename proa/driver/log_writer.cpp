@@ -191,11 +191,12 @@ void LogWriter::prepare_if_needed(std::size_t written) {
   }
 }
 
-/// Prepares in small steps, so that other tasks of the snapshot lane run in between.
+/// Prepares in small steps, so that other tasks of the snapshot lane run in between. A stop waits
+/// for the next step, which therefore must not wait for the snapshots of other nodes.
 void LogWriter::prepare() {
   if (std::exchange(preparing_, true)) return;
   written_since_prepared_ = 0;
-  around_.snapshot_lane.post(lane_task(
+  around_.snapshot_lane.post_marker(lane_task(
       parts_->runtime, [logs = parts_->logs] { return logs->prepare(); },
       lifetime_.guard([this](Result<bool> more) {
         preparing_ = false;

@@ -177,6 +177,7 @@ Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<drive
 
   auto inner = std::make_unique<Raft::Inner>();
   inner->transport = parts.transport;
+  inner->stores = {parts.logs, parts.stable, parts.snapshots};
   inner->runtime = parts.transport->runtime();
   inner->inbox = std::make_shared<driver::Inbox>(limits_of(parts.config));
   inner->publisher = std::make_shared<Publisher>(inner->runtime, parts.config.logger);

@@ -149,10 +149,11 @@ class Raft {
   Future<LogIndex> demote_voter(ServerId server, LogIndex based_on);   ///< as add_voter
   Future<LogIndex> remove_server(ServerId server, LogIndex based_on);  ///< as add_voter
   /// Transfers leadership to `to` (thesis §3.10), or to the voter with the longest matching log of
-  /// those that answered lately and have applied most of it. Proposals are refused meanwhile.
-  /// Completes when this server no longer leads. Errors: not_leader, invalid_config, busy,
-  /// leadership_transfer_in_progress (nothing happened); deadline, peer_unreachable, shutdown (the
-  /// target may still be elected; otherwise this server leads on).
+  /// those that answered lately and have applied most of it. Without `to`, it tries the next voter
+  /// if the chosen one is unreachable. Proposals are refused meanwhile. Completes when this server
+  /// no longer leads. Errors: not_leader, invalid_config, busy, leadership_transfer_in_progress
+  /// (nothing happened); deadline, peer_unreachable, shutdown (the target may still be elected;
+  /// otherwise this server leads on).
   Future<void> leadership_transfer(std::optional<ServerId> to = {});
 
   /// Changes settings of a running node. Errors: invalid_config, busy, shutdown (nothing happened).
@@ -180,7 +181,8 @@ class Raft {
   /// future, and those of queries that are on the fsm lane already.
   Future<void> shutdown();
   /// Completes with the reason when the node stops by itself, usually a disk error. Errors:
-  /// shutdown, if it was shut down, also by Config::shutdown_on_remove.
+  /// shutdown, if it was shut down, also by Config::shutdown_on_remove. Each call takes memory
+  /// until then, so do not poll with it.
   Future<Error> stopped();
 
  private:

@@ -29,8 +29,8 @@ class LaneExecutor : public Executor {
   /// because waking another one takes longer. If it lasts long after all, the loop must go on
   /// meanwhile. The simulator decides at random.
   virtual void post_short(Fn<void()> task);
-  /// Posts a task that only tells the loop how far the lane is. It need not wait for a thread that
-  /// may run long tasks.
+  /// As post, for a task that works on no snapshot. It may block on the disk, but need not wait for
+  /// one of the threads that snapshots may use.
   virtual void post_marker(Fn<void()> task) { post(std::move(task)); }
   /// Either runs `task` at once on the loop and returns true, or returns false and the caller posts
   /// the task. A long task then blocks the loop.

@@ -7,14 +7,19 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <set>
 #include <thread>
 #include <vector>
 
 #include "proa/base/guarded.hpp"
 #include "proa/port/value_fsm.hpp"
+#include "proa/runtime/asio_runtime.hpp"
 #include "proa/runtime/detail/temporary_directory.hpp"
 #include "proa/runtime/disk_storage.hpp"
+#include "proa/store/memory_log_store.hpp"
+#include "proa/store/memory_snapshot_store.hpp"
+#include "proa/store/memory_stable_store.hpp"
 
 namespace proa {
 namespace {
@@ -332,6 +337,52 @@ TEST(Open, WarnsIfTheClusterKnowsAnotherAddress) {
   options.cluster.servers[0].address = {"localhost:0"};
   ASSERT_TRUE(open(options, std::make_shared<Counter>()));
   EXPECT_THAT(lines->all.copy(), HasSubstr("the cluster knows it at 127.0.0.1:0"));
+}
+
+struct NodeOnASharedRuntime : ::testing::Test {
+  template <class Store, class... Arguments>
+  std::shared_ptr<Store> make(Arguments... arguments) {
+    return {new Store(arguments...), [this](const Store* store) {
+              on_loop.push_back(runtime->on_loop());
+              delete store;
+            }};
+  }
+  std::unique_ptr<Raft> create() {
+    Config config;
+    config.local_id = {"n1"};
+    return Raft::create(config, std::make_shared<Counter>(), make<MemoryLogStore>(),
+                        make<MemoryStableStore>(), make<MemorySnapshotStore>(std::size_t{2}),
+                        tcp_transport(runtime, {.tcp = {.bind = "127.0.0.1:0"}}).value())
+        .value();
+  }
+
+  std::shared_ptr<AsioRuntime> runtime = make_runtime({.lane_threads_max = 2}).value();
+  std::vector<bool> on_loop;  ///< for each store that is destroyed
+};
+
+TEST_F(NodeOnASharedRuntime, DestroysItsStoresOffTheLoop) {
+  EXPECT_TRUE(create()->shutdown().get());
+  EXPECT_EQ(on_loop, std::vector<bool>(3, false));
+}
+
+TEST_F(NodeOnASharedRuntime, StopsWhileAnotherWritesASnapshot) {
+  std::unique_ptr<LaneExecutor> other;
+  std::promise<void> begun;
+  std::promise<void> release;
+  Fn<void()> write = [&] {
+    other = runtime->make_lane(Lane::snapshot);
+    other->post([&] {
+      begun.set_value();
+      release.get_future().wait();
+    });
+  };
+  runtime->run_on_loop(write);
+  begun.get_future().wait();
+  const std::unique_ptr<Raft> raft = create();
+  EXPECT_TRUE(raft->shutdown().within(std::chrono::seconds{20}).get());
+  release.set_value();
+  Fn<void()> destroy = [&] { other.reset(); };
+  runtime->run_on_loop(destroy);
 }
 
 TEST(Open, DoesNotBootstrapAServerThatJoins) {

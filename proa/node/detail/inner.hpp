@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <utility>
 
 #include "proa/base/guarded.hpp"
@@ -14,6 +15,8 @@ namespace proa {
 struct Raft::Inner {
   std::shared_ptr<Runtime> runtime = {};
   std::shared_ptr<Transport> transport = {};
+  /// So that the loop does not destroy them: that may wait for a disk.
+  std::array<std::shared_ptr<void>, 3> stores = {};
   std::shared_ptr<driver::Inbox> inbox = {};
   std::shared_ptr<Publisher> publisher = {};
   std::shared_ptr<driver::Driver> driver = {};
