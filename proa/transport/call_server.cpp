@@ -24,9 +24,13 @@ constexpr Duration kRedialPauseMax = std::chrono::seconds{1};
 struct CallServer::Inner {
   std::shared_ptr<Runtime> runtime;
   CallOptions options;
-  std::map<std::uint8_t, Fn<void(CallInbound&, SharedBytes, CallRespond)>> handlers = {};
+  using Handler = Fn<void(CallInbound&, SharedBytes, CallRespond)>;
+  std::map<std::uint8_t, std::shared_ptr<Handler>> handlers = {};  ///< one may replace itself
   std::size_t open_bytes = 0;  ///< of requests on all connections
 
+  void on(std::uint8_t kind, Handler handler) {
+    handlers[kind] = std::make_shared<Handler>(std::move(handler));
+  }
   void log(LogLevel level, const std::string& text) const {
     if (options.logger->enabled(level)) options.logger->log(level, text);
   }
@@ -105,9 +109,9 @@ class CallInbound final : public CallConnectionOwner,
     CallRespond respond = [weak = weak_from_this(), frame](Result<SharedBytes> result) {
       if (const auto self = weak.lock()) self->answer(frame, std::move(result));
     };
-    const auto handler = server_->handlers.find(frame.kind);
-    if (handler != server_->handlers.end()) {
-      handler->second(*this, std::move(body), std::move(respond));
+    const auto found = server_->handlers.find(frame.kind);
+    if (const auto handler = found != server_->handlers.end() ? found->second : nullptr) {
+      (*handler)(*this, std::move(body), std::move(respond));
     } else {
       respond(refused(Errc::unsupported_protocol,
                       "call kind " + std::to_string(frame.kind) +
@@ -167,16 +171,16 @@ class CallServer::Port final : public CallPort {
       : server_(std::move(server)), streams_(std::move(streams)) {}
 
   void on(std::uint8_t kind, Handler handler) override {
-    server_->handlers[kind] = [handler = std::move(handler)](CallInbound&, SharedBytes body,
-                                                             CallRespond respond) mutable {
+    server_->on(kind, [handler = std::move(handler)](CallInbound&, SharedBytes body,
+                                                     CallRespond respond) mutable {
       handler(std::move(body), std::move(respond));
-    };
+    });
   }
   void on_paced(std::uint8_t kind, PacedHandler handler) override {
-    server_->handlers[kind] = [handler = std::move(handler)](CallInbound& from, SharedBytes body,
-                                                             CallRespond respond) mutable {
+    server_->on(kind, [handler = std::move(handler)](CallInbound& from, SharedBytes body,
+                                                     CallRespond respond) mutable {
       handler(std::move(body), std::move(respond), from.weak_from_this());
-    };
+    });
   }
   std::unique_ptr<CallPeer> connect(const ServerAddress& to) override {
     CallOptions options = server_->options;
@@ -233,10 +237,10 @@ std::shared_ptr<const std::size_t> CallServer::open_bytes() const {
 }
 
 void CallServer::on(std::uint8_t kind, Handler handler) {
-  inner_->handlers[kind] = [handler = std::move(handler)](CallInbound& from, SharedBytes body,
-                                                          CallRespond respond) mutable {
+  inner_->on(kind, [handler = std::move(handler)](CallInbound& from, SharedBytes body,
+                                                  CallRespond respond) mutable {
     handler(from.caller(), std::move(body), std::move(respond));
-  };
+  });
 }
 
 Result<void> CallServer::start() {

@@ -102,6 +102,24 @@ TEST_F(Calls, OfATransportAskItsAddressProviderForEachConnection) {
   EXPECT_EQ(heard, "answer");
 }
 
+TEST_F(Calls, MayReplaceTheirOwnHandler) {
+  auto capture = std::make_shared<int>();
+  const std::weak_ptr<int> watched = capture;
+  server->on(kKept, [this, &watched, capture = std::move(capture)](const CallHello&, SharedBytes,
+                                                                   CallRespond respond) {
+    const std::weak_ptr<int> own = watched;
+    server->on(kKept,
+               [](const CallHello&, SharedBytes body, CallRespond echo) { echo(std::move(body)); });
+    respond(SharedBytes::copy_of(std::string{own.expired() ? "freed" : "first"}));
+  });
+  connect();
+  call(kKept, "");
+  call(kKept, "second");
+  settle();
+  EXPECT_EQ(heard, "first second ");
+  EXPECT_TRUE(watched.expired());
+}
+
 TEST_F(Calls, MayBeAnsweredInAnyOrder) {
   connect();
   call(kKept, "");
