@@ -275,7 +275,9 @@ Result<void> check_whole(const Settings& settings) {
                    "--peer-listen to join the cluster of the listed servers");
   }
   if (!settings.tls_name.empty() && settings.tls.empty())
-    return invalid("--tls-name has no meaning without --tls; name the directory with certificates");
+    return invalid(
+        "--tls-name has no meaning without --tls; name the directory with certificates, or give an "
+        "empty --tls-name");
   if (settings.election < settings.heartbeat) {
     return invalid("--election " + proa::to_string(settings.election) +
                    " is shorter than --heartbeat " + proa::to_string(settings.heartbeat) +
