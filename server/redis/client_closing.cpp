@@ -31,6 +31,14 @@ void ClientConnection::finish() {
   flush_later();
 }
 
+/// Linux reports room only when a large part of its buffer is free, which may be megabytes.
+void ClientConnection::notice_slow_reading() {
+  if (undelivered_bytes_ == 0) return;
+  const std::size_t before = std::exchange(undelivered_bytes_, stream_->unacknowledged_bytes());
+  if (undelivered_bytes_ > 0 && undelivered_bytes_ < before)
+    session_.active_at = session_.server->runtime->now();
+}
+
 void ClientConnection::dismiss() {
   if (std::exchange(is_dismissed_, true)) return;
   finish();

@@ -226,6 +226,26 @@ TEST_F(ClientCommands, AClientThatQuitsAndDoesNotReadIsIdle) {
   EXPECT_THAT(ask(connect(), "CLIENT LIST\r\n"), Not(HasSubstr("id=1 ")));
 }
 
+// The server gets no room meanwhile, as on Linux.
+TEST_F(ClientCommands, AClientThatTakesBytesFromTheSocketIsNotIdle) {
+  start({.idle_max = 2s});
+  Client& client = connect();
+  Client& other = connect();
+  ask(client, "SETRANGE k 1000 x\r\n");
+  client.reads = false;
+  streams.options().bytes_per_second = 2000;
+  for (int request = 0; request < 80; ++request) {
+    ask(client, "GET k\r\n");
+    send(other, "PING\r\n");
+  }
+  run_for(15s);
+  EXPECT_TRUE(other.ended);
+  streams.options().bytes_per_second = 0;
+  EXPECT_THAT(ask(connect(), "CLIENT LIST\r\n"), HasSubstr("id=1 "));
+  run_for(30s);
+  EXPECT_THAT(ask(connect(), "CLIENT LIST\r\n"), Not(HasSubstr("id=1 ")));
+}
+
 TEST_F(ClientCommands, AClientThatIsPausedIsNotIdle) {
   start({.idle_max = 10s});
   Client& client = connect();

@@ -17,6 +17,7 @@ namespace {
 constexpr std::size_t kReceiveChunkBytes = std::size_t{16} << 10;
 /// Of a batch with several reads. A follower sends it to the leader in one call.
 constexpr std::size_t kReadBatchBytesMax = std::size_t{1} << 20;
+constexpr const char* kOutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
 /// A web page can make a browser send an HTTP request here, whose body would be read as commands.
 /// Such a request begins with POST or soon has the line `Host:`.
@@ -67,8 +68,10 @@ void ClientConnection::receive() {
   if (input_ended_) return;
   session_.active_at = session_.server->runtime->now();
   no_leader_.reset();
-  if (replies_.empty() && !request_ && unread_bytes() == 0)
+  if (replies_.empty() && !request_ && unread_bytes() == 0) {
     pipeline_start_ = replies_.next_number();
+    memory_wait_ = MemoryWait::none;
+  }
   std::span<std::byte> space = received_.space();
   if (!receives_much_) space = space.first(std::min(space.size(), kReceiveChunkBytes));
   const auto arrived = stream_->read_some(space);
@@ -199,6 +202,7 @@ bool ClientConnection::handle(const resp::Request& request) {
     return true;
   }
   const std::string error = chosen.error.empty() ? refusal_of(*chosen.command) : chosen.error;
+  if (awaits_memory(error == kOutOfMemory)) return wait_for(Wait::replies);
   if (!error.empty()) {
     refuse_command(error, chosen.command);
   } else {
@@ -231,7 +235,7 @@ std::string ClientConnection::refusal_of(const CommandSpec& command) const {
       command.name == "exec" && session_.transaction
           ? std::ranges::any_of(session_.transaction->commands, stores, &QueuedCommand::command)
           : is_queued || stores(&command);
-  return needs_memory ? "OOM command not allowed when used memory > 'maxmemory'." : "";
+  return needs_memory ? kOutOfMemory : "";
 }
 
 void ClientConnection::refuse_command(const std::string& error, const CommandSpec* command) {
@@ -333,8 +337,8 @@ void ClientConnection::submit_batches() {
   end_combining();
   const std::optional<Error> refusal = refusal_of_batches();
   if (!writes_.empty()) {
-    // The client's next command must find the memory that these writes free.
-    writes_.back().catches_up = session_.server->is_out_of_memory();
+    // The client's next command must find the memory that these writes free or take.
+    writes_.back().catches_up = session_.server->may_be_out_of_memory(replies_.padding_bytes());
     std::vector<Write> batch = std::exchange(writes_, {});
     refusal ? fail_all(batch, *refusal) : replica.write(std::move(batch));
   }
@@ -451,7 +455,11 @@ void ClientConnection::write_replies() {
   if (!client_is_gone_) {
     const std::size_t before = outbox_.bytes();
     const auto written = outbox_.write_to(*stream_);
-    if (outbox_.bytes() < before) session_.active_at = session_.server->runtime->now();
+    if (outbox_.bytes() < before) {
+      session_.active_at = session_.server->runtime->now();
+      const bool may_take_long = before >= kLongReplyBytes || !outbox_.empty();
+      undelivered_bytes_ = may_take_long ? stream_->unacknowledged_bytes() : 0;
+    }
     if (written) return;
     log_end(written.error());
     client_is_gone_ = true;

@@ -36,6 +36,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void finish();
   /// As finish(), but a client that does not read its replies soon loses them.
   void dismiss();
+  /// Moves Session::active_at if the client has read from the buffer of the socket.
+  void notice_slow_reading();
   void close();                         ///< at once; `closed` will not run
   void refuse(std::string_view error);  ///< sends the error, then ends
   void end_pause() { flush_later(); }   ///< after a change of ServerContext::pause
@@ -60,6 +62,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
  private:
   /// What the next request waits for.
   enum class Wait : std::uint8_t { nothing, room, reads, replies, pause, other_clients };
+  enum class MemoryWait : std::uint8_t { none, open, in_vain };
 
   // Each `bool` function below returns false if the request has to wait; it is then handled again.
   void await_bytes();
@@ -88,6 +91,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
 
   // In client_writes.cpp.
   std::size_t padding_of(const DataRequest& request) const;
+  bool awaits_memory(bool lacks_memory);
   void add_write(const SharedBytes& entry, Route route, ExpectedReply expected);
   std::optional<CombinedWrites::Size> size_if_combined(const DataRequest& request,
                                                        std::size_t bytes) const;
@@ -179,14 +183,16 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
 
   ReplyQueue replies_ = {};
   Outbox outbox_ = {};
-  std::size_t counted_bytes_ = 0;  ///< part of ServerContext::client_bytes
+  std::size_t counted_bytes_ = 0;      ///< part of ServerContext::client_bytes
+  std::size_t undelivered_bytes_ = 0;  ///< in the socket; see notice_slow_reading()
 
   Wait wait_ = Wait::nothing;
-  const CommandSpec* paused_ = nullptr;  ///< the command that waits, with Wait::pause
-  bool is_finishing_ = false;            ///< see finish()
-  bool is_dismissed_ = false;            ///< see dismiss()
-  bool input_ended_ = false;             ///< no more bytes arrive
-  bool client_is_gone_ = false;          ///< replies cannot be sent and are dropped
+  MemoryWait memory_wait_ = MemoryWait::none;  ///< see awaits_memory()
+  const CommandSpec* paused_ = nullptr;        ///< the command that waits, with Wait::pause
+  bool is_finishing_ = false;                  ///< see finish()
+  bool is_dismissed_ = false;                  ///< see dismiss()
+  bool input_ended_ = false;                   ///< no more bytes arrive
+  bool client_is_gone_ = false;                ///< replies cannot be sent and are dropped
   bool flush_is_scheduled_ = false;
   bool silence_is_watched_ = false;  ///< or was logged; see watch_silence()
 

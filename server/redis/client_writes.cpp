@@ -30,13 +30,29 @@ std::size_t ClientConnection::padding_of(const DataRequest& request) const {
   return server.options.bytes_in_flight_max / copies;
 }
 
+/// The writes before a command may free the memory that it lacks. A pipeline waits in vain only
+/// once, or a full server would need a commit for each of its writes.
+bool ClientConnection::awaits_memory(bool lacks_memory) {
+  if (memory_wait_ == MemoryWait::in_vain) return false;
+  const bool waits = lacks_memory && in_flight(Route::write) > 0;
+  if (waits) {
+    memory_wait_ = MemoryWait::open;
+  } else if (memory_wait_ == MemoryWait::open) {
+    memory_wait_ = lacks_memory ? MemoryWait::in_vain : MemoryWait::none;
+  }
+  return waits;
+}
+
 void ClientConnection::add_write(const SharedBytes& entry, Route route, ExpectedReply expected) {
   end_combining();
   // The entry has the value of a compressed dump.
   expected.request_bytes = std::max(expected.request_bytes, entry.size());
   begin_write(expected);
-  writes_.push_back(
-      {.command = entry, .done = await_reply(route, std::move(expected)), .client = session_.id});
+  const std::size_t padding = expected.padding_bytes;
+  writes_.push_back({.command = entry,
+                     .done = await_reply(route, std::move(expected)),
+                     .client = session_.id,
+                     .padding_bytes = padding});
 }
 
 /// Not with few writes: the leader counts entries to wait for the callers of a round, so their

@@ -21,7 +21,7 @@ constexpr std::size_t kMatchStepsMax = std::size_t{1} << 24;
 /// The settings of Redis that clients ask for, with the values that describe this server.
 Settings settings(const ServerContext& server) {
   const RedisServerOptions& options = server.options;
-  const auto timeout = std::chrono::duration_cast<std::chrono::seconds>(options.idle_max).count();
+  const auto timeout = std::chrono::ceil<std::chrono::seconds>(options.idle_max).count();
   const auto [host, port] = parts_of(server.address);
   return {{"appendfsync", "always"},
           {"appendonly", "yes"},

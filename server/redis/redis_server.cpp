@@ -90,6 +90,7 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     for (const auto& [id, connection] : context_->clients) {
       const bool is_waiting = connection->awaits_answer() || connection->awaits_pause_end();
       if (is_waiting) continue;
+      connection->notice_slow_reading();
       const Instant due = connection->session().active_at + idle_max;
       if (due <= read_until) {
         connection->dismiss();

@@ -67,6 +67,20 @@ TEST_F(ServerCommands, AMemoryLimitCountsCommandsUnderWay) {
   EXPECT_EQ(ask(other, "SET l " + value + "\r\n"), "+OK\r\n");
 }
 
+TEST_F(ServerCommands, AWriteFindsTheMemoryThatItsPipelineHasFreed) {
+  start({.memory_max = 10'000});
+  Client& client = connect();
+  ask(client, "SETRANGE k 20000 x\r\n");
+  send(client, repeated("DEL other\r\nSET a 1\r\n", 10));
+  answer();
+  answer();  // it waits in vain only once
+  EXPECT_EQ(take_received(client), repeated(":0\r\n" + std::string{kOutOfMemory}, 10));
+  send(client, "DEL k\r\nSET a 1\r\n");
+  answer();
+  answer();
+  EXPECT_EQ(take_received(client), ":1\r\n+OK\r\n");
+}
+
 TEST_F(ServerCommands, InfoTellsTheMemoryInUse) {
   start({.memory_max = 3 << 20});
   replica->bytes = (2 << 20) + (512 << 10);

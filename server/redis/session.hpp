@@ -73,17 +73,25 @@ struct ServerContext {
     const Instant now = runtime->now();
     if (now >= next_memory_check) {
       next_memory_check = now + kMemoryCheckPause;
+      unapplied_bytes = replica->unapplied_bytes();
       replica_bytes = used_memory() - client_bytes;
     }
     return replica_bytes + client_bytes > options.memory_max;
   }
+  /// Or would be with `more` bytes, once this follower has applied its writes.
+  bool may_be_out_of_memory(std::uint64_t more) {
+    if (options.memory_max == 0) return false;
+    return is_out_of_memory() ||
+           replica_bytes + unapplied_bytes + client_bytes + more > options.memory_max;
+  }
   void check_memory_again_if_full() {
-    if (replica_bytes + client_bytes > options.memory_max) next_memory_check = {};
+    if (replica_bytes + unapplied_bytes + client_bytes > options.memory_max) next_memory_check = {};
   }
 
   static constexpr Duration kMemoryCheckPause = std::chrono::milliseconds{1};
   Instant next_memory_check = {};
-  std::uint64_t replica_bytes = 0;  ///< at the last check
+  std::uint64_t replica_bytes = 0;    ///< at the last check
+  std::uint64_t unapplied_bytes = 0;  ///< the same
 };
 
 struct QueuedCommand {

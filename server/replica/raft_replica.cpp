@@ -13,6 +13,7 @@ namespace {
 constexpr Duration kAddressLimit = std::chrono::seconds{3};
 constexpr Duration kCheckPause = std::chrono::seconds{1};
 constexpr Duration kCatchUpLimit = std::chrono::seconds{1};
+constexpr std::size_t kBytesPerKey = 128;  ///< beside its name and value, about
 
 }  // namespace
 
@@ -162,14 +163,19 @@ ReplicaStatus RaftReplica::status() const {
 void RaftReplica::catch_up(Fn<void()> then) {
   if (leads() || !status_.leader) return then();
   const Instant limit = parts_.runtime->now() + kCatchUpLimit;
-  auto on_index = [weak = weak_from_this(), limit,
+  auto on_index = [weak = weak_from_this(), limit, sent = sent_bytes_,
                    then = std::move(then)](const Result<LogIndex>& index) mutable {
     const auto self = weak.lock();
     if (self == nullptr || !index) return then();
     const Duration left = limit - self->parts_.runtime->now();
     if (left <= Duration{}) return then();
     self->raft().wait_applied(*index).within(left).then(
-        [then = std::move(then)](const Result<LogIndex>&) mutable { then(); });
+        [weak, sent, then = std::move(then)](const Result<LogIndex>& applied) mutable {
+          if (const auto replica = weak.lock(); replica != nullptr && applied) {
+            replica->applied_bytes_ = std::max(replica->applied_bytes_, sent);
+          }
+          then();
+        });
   };
   raft().read_index().within(kCatchUpLimit).then(std::move(on_index));
 }
@@ -207,7 +213,10 @@ void RaftReplica::write(std::vector<Write> batch) {
   std::vector<CommandWithExtensions> commands;
   commands.reserve(batch.size());
   for (Write& one : batch) {
-    if (!leads()) forwarded_writes_ += one.requests;
+    if (!leads()) {
+      forwarded_writes_ += one.requests;
+      sent_bytes_ += one.command.size() + one.padding_bytes + one.requests * kBytesPerKey;
+    }
     commands.push_back({.command = one.command, .client = one.client});
     if (one.catches_up) one.done = after_catching_up(std::move(one.done));
   }

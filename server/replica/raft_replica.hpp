@@ -56,6 +56,9 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::uint64_t forwarded_bytes() const override {
     return forwarded_bytes_ == nullptr ? 0 : *forwarded_bytes_;
   }
+  std::uint64_t unapplied_bytes() const override {
+    return leads() ? 0 : sent_bytes_ - applied_bytes_;
+  }
   void snapshot(Fn<void(Result<void>)> done) override;
 
  private:
@@ -112,6 +115,8 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::uint64_t expiries_ = 0;  ///< that reads needed
   std::uint64_t forwarded_writes_ = 0;
   std::uint64_t forwarded_reads_ = 0;
+  std::uint64_t sent_bytes_ = 0;     ///< that the forwarded writes may store
+  std::uint64_t applied_bytes_ = 0;  ///< those sent before the last catch_up() that succeeded
 };
 
 }  // namespace proa::server

@@ -38,7 +38,8 @@ struct Write {
   std::uint64_t client = 0;
   /// A follower has the reply before it has applied the write. With this it catches up first.
   bool catches_up = false;
-  std::size_t requests = 1;  ///< of the client, which the command combines
+  std::size_t requests = 1;       ///< of the client, which the command combines
+  std::size_t padding_bytes = 0;  ///< that it may store beyond those of the command
 };
 struct Read {
   kv::Query query = {};
@@ -86,6 +87,8 @@ class Replica {
   virtual std::uint64_t stored_bytes() const { return 0; }
   /// Bytes of the requests that other servers have sent and that are not answered yet.
   virtual std::uint64_t forwarded_bytes() const { return 0; }
+  /// What the writes may store that this follower has sent since it last caught up.
+  virtual std::uint64_t unapplied_bytes() const { return 0; }
   /// Stores a snapshot on this server, unless the last one has everything. A follower catches up
   /// first. `done` runs once, on the loop. Errors: not_leader, the server is starting; those of
   /// Raft::snapshot.

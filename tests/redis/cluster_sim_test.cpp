@@ -183,6 +183,15 @@ TEST_F(RedisCluster, AWriteAtAFollowerFindsTheMemoryThatTheOneBeforeHasFreed) {
   }
 }
 
+TEST_F(RedisCluster, AFollowerThatLagsKeepsTheMemoryLimit) {
+  cluster.set_lane_slow(follower(), Lane::fsm, 300ms);
+  const std::string value(64 << 10, 'v');
+  int stored = 0;
+  while (stored < 100 && ask(follower(), {"SET", std::to_string(stored), value}) == kOk)
+    ++stored;
+  EXPECT_THAT(stored, ::testing::AnyOf(15, 16));
+}
+
 TEST_F(RedisCluster, SaveAtAFollowerStoresTheWriteBeforeIt) {
   EXPECT_EQ(ask(follower(), {"SET", "k", "v"}), kOk);
   const LogIndex written = cluster.raft(leader())->status().commit_index;
