@@ -3,6 +3,12 @@
   <groupId>proa</groupId>
   <artifactId>redis-programs</artifactId>
   <version>1</version>
+  <prerequisites>
+    <maven>3.10</maven>
+  </prerequisites>
+  <properties>
+    <maven.compiler.release>25</maven.compiler.release>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>redis.clients</groupId>
