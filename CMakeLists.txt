@@ -1,5 +1,13 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(proa VERSION 0.1.0 LANGUAGES CXX)
+
+set(proa_oldest_GNU 16)
+set(proa_oldest_Clang 22)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${proa_oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "Proa needs GCC ${proa_oldest_GNU} or clang ${proa_oldest_Clang}, but ${CMAKE_CXX_COMPILER} is "
+                      "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}. Configure a new build folder with "
+                      "-DCMAKE_CXX_COMPILER=PATH of a newer one")
+endif()
 
 option(PROA_PROGRAM "Build the program `proa`, a replicated key-value server" ${PROJECT_IS_TOP_LEVEL})
 option(PROA_INSTALL "Prepare what `cmake --install` installs" ${PROJECT_IS_TOP_LEVEL})
@@ -8,7 +16,7 @@ option(PROA_TLS "Encrypt connections between servers, with OpenSSL" ON)
 option(PROA_JEMALLOC "The program `proa` allocates its memory with jemalloc, if that is installed" ON)
 # Each new compiler has new warnings. They must not stop the build of a user.
 set(proa_werror_default OFF)
-if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 19)[.]")
+if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)[.]")
   set(proa_werror_default ${PROA_TESTS})
 endif()
 option(PROA_WERROR "Treat warnings in our own code as errors" ${proa_werror_default})
@@ -17,11 +25,13 @@ option(PROA_FUZZ "Build the fuzzers of the parsers, which needs clang" OFF)
 option(PROA_PRECOMPILE "Read the standard headers once, from a precompiled header" OFF)
 set(PROA_SANITIZE "" CACHE STRING "Sanitizers for everything built here, e.g. address,undefined")
 
-if(NOT CMAKE_CXX_STANDARD)
-  set(CMAKE_CXX_STANDARD 20)
+# The sources are C++23, also inside a project of an older standard. The public headers need only C++20.
+if(NOT CMAKE_CXX_STANDARD MATCHES "^2[3-9]$")
+  set(CMAKE_CXX_STANDARD 23)
 endif()
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and ccache cannot keep a file that was scanned
 
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release)

@@ -5,5 +5,5 @@ foreach(folder IN LISTS folders)
   add_subdirectory(${folder})
 endforeach()
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 add_test(NAME bench.Report COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/report_test.py)

@@ -1,7 +1,5 @@
 """Clients that send a short pipeline or a transaction, and wait for all its replies."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import itertools

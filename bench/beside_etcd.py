@@ -1,7 +1,5 @@
 """The same load on three durable servers of Proa and, in turn, on three of etcd."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import pathlib

@@ -1,7 +1,5 @@
 """The longest wait of one client while many others send requests at the same moment."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import math
@@ -92,6 +90,7 @@ def go_on(selector: selectors.BaseSelector, client: Progress, events: int) -> No
 def wait_and_seconds(port: int, burst: Burst, follower_port: int | None = None) -> tuple[float, float]:
     """The burst comes from another process, so that it does not delay the client that measures."""
     with ProcessPoolExecutor(1) as other_process:
+        other_process.submit(int).result()  # so that its start is not measured
         began = time.monotonic()
         sent = other_process.submit(send_at_once, port, burst.clients, burst.requests)
         command = ("GET", "key") if follower_port else ("PING",)

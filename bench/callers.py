@@ -1,7 +1,5 @@
 """Writes and reads of the library, by the way in which a program waits for their results."""
 
-from __future__ import annotations
-
 import pathlib
 
 import writes

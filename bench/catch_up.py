@@ -1,7 +1,5 @@
 """The time in which a follower catches up from the leader's log, without load and under full load."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import pathlib

@@ -1,7 +1,5 @@
 """The protocol alone: three `Consensus` objects in one thread."""
 
-from __future__ import annotations
-
 import pathlib
 import subprocess
 

@@ -3,8 +3,6 @@
 As a program it takes turns (turns.py): disk_alone.py FOLDER TURNS SECONDS
 """
 
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import ctypes

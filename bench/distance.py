@@ -1,7 +1,5 @@
 """Reads and writes on servers that are far from each other, beside the round trip between them."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import pathlib

@@ -1,7 +1,5 @@
 """Connections on loopback whose bytes arrive late, as those between distant machines do."""
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import multiprocessing

@@ -1,7 +1,5 @@
 """The time from SIGKILL of the leader until a client's next write is accepted."""
 
-from __future__ import annotations
-
 import json
 import pathlib
 import signal

@@ -1,7 +1,5 @@
 """redis-benchmark on a leader, on its follower, and on the leader of a cluster with TLS."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import subprocess

@@ -1,7 +1,5 @@
 """How long the disk of a virtual machine stalls while the machine returns freed memory to its host."""
 
-from __future__ import annotations
-
 import mmap
 import os
 import pathlib

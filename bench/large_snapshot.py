@@ -1,7 +1,5 @@
 """The longest wait of a writing client while a server stores a large snapshot and deletes an old one."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import statistics

@@ -1,7 +1,5 @@
 """Linearizable reads beside writes, and large commands beside the bare write path and the disk alone."""
 
-from __future__ import annotations
-
 import pathlib
 
 import disk_alone

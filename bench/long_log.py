@@ -1,7 +1,5 @@
 """The time until a server with a long log has started."""
 
-from __future__ import annotations
-
 import json
 import os
 import pathlib

@@ -1,7 +1,5 @@
 """One client sends a long pipeline of writes and reads only afterwards."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import statistics

@@ -1,7 +1,5 @@
 """What the bare write path reaches with the encoding and the disk writes that a log of Raft needs."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """Memory of three servers under load, with snapshots, segment rolls, a slow and a restarting follower."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import shutil

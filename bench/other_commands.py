@@ -1,7 +1,5 @@
 """redis-benchmark with other commands than SET and GET."""
 
-from __future__ import annotations
-
 import pathlib
 
 from redis_benchmark import Rates, Test, in_turns, proa_and_redis

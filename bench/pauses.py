@@ -1,7 +1,5 @@
 """The longest wait of a reading client while a server with many keys takes a snapshot or is emptied."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import subprocess

@@ -1,7 +1,5 @@
 """The memory of the servers of Proa and of hashicorp/raft, in the runs of writes.py."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Sequence
 

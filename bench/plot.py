@@ -1,7 +1,5 @@
 """Plots of the measurements as SVG."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from html import escape

@@ -1,7 +1,5 @@
 """redis-benchmark on three durable servers of Proa and, in turn, on one synced redis-server."""
 
-from __future__ import annotations
-
 import contextlib
 import csv
 import dataclasses

@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """The bars, tables and plots that run.py makes of its figures."""
 
-from __future__ import annotations
-
 import itertools
 import pathlib
 import sys

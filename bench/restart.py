@@ -1,7 +1,5 @@
 """The time from the start of one server with stored data until it answers a read."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import shutil

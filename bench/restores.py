@@ -1,7 +1,5 @@
 """Memory of a follower that restores one snapshot of the leader after another."""
 
-from __future__ import annotations
-
 import pathlib
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Writes on three servers whose disks are slow, or stall now and then."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import itertools

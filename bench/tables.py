@@ -1,7 +1,5 @@
 """Bars and tables of the measurements, printed in the form that docs/performance.md has."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Sequence
 

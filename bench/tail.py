@@ -1,7 +1,5 @@
 """The slowest writes of callers that send at a fixed rate, with and without disturbances."""
 
-from __future__ import annotations
-
 import pathlib
 import statistics
 

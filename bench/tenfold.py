@@ -1,7 +1,5 @@
 """Writes with ten times the usual clients, bytes of a command, and entries in the log."""
 
-from __future__ import annotations
-
 import dataclasses
 import pathlib
 

@@ -1,7 +1,5 @@
 """The time in which a follower gets a snapshot, beside a copy of the same file on the same disk."""
 
-from __future__ import annotations
-
 import pathlib
 import statistics
 import sys

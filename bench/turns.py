@@ -3,8 +3,6 @@
 After each of its runs, a program prints a line of JSON and waits for a byte of input.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import pathlib

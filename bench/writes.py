@@ -1,7 +1,5 @@
 """Writes on three durable servers: Proa, hashicorp/raft and the bare write path, in turn."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import math

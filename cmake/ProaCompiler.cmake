@@ -17,11 +17,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 add_library(proa_options INTERFACE)
 target_compile_options(proa_options INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wshadow
-  # False alarms of g++ 12: std::to_string, and with -O3 or sanitizers std::variant (other builds keep
-  # the second warning).
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
-  # With a precompiled header these are false alarms for `text + "..."` (other builds keep them).
-  "$<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${PROA_PRECOMPILE}>>:-Wno-array-bounds;-Wno-stringop-overflow;-Wno-stringop-overread>"
+  # With -O3 or sanitizers g++ has false alarms for std::variant. Other builds keep this warning.
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:-Wno-maybe-uninitialized>
   $<$<BOOL:${PROA_WERROR}>:-Werror>)
 if(PROA_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

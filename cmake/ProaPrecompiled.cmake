@@ -1,6 +1,6 @@
 # Precompiled headers of the standard library, one for sources and one with GoogleTest for tests: they save
-# a quarter of a build. The presets `clang`, `release` and those of sanitizers build without them: `clang`
-# finds missing includes, all keep the warnings that ProaCompiler.cmake switches off.
+# a quarter of a build. The presets `clang`, `release` and those of sanitizers build without them, and so
+# find missing includes.
 if(PROA_PRECOMPILE)
   set(proa_std_headers
       <algorithm> <array> <atomic> <chrono> <cstdint> <cstdio> <cstring> <deque> <functional> <map>

@@ -45,7 +45,7 @@ if(TARGET proa::prometheus AND TARGET PkgConfig::prometheus_pull)
 endif()
 
 if(PROA_TESTS)
-  find_package(Python3 COMPONENTS Interpreter REQUIRED)
+  find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
   add_test(NAME examples.counters COMMAND ${Python3_EXECUTABLE}
            ${CMAKE_CURRENT_SOURCE_DIR}/counters_test.py
            $<TARGET_FILE:counter> $<TARGET_FILE:counter_six_parts>)

@@ -3,8 +3,6 @@
 Nothing here has a time limit of its own; that is the test runner's.
 """
 
-from __future__ import annotations
-
 import pathlib
 import subprocess
 import sys

@@ -1,6 +1,6 @@
 # The program as a service, and the Debian packages libproa-dev and proa (`make package`).
 if(TARGET proa)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
   set(settings ${CMAKE_INSTALL_FULL_SYSCONFDIR}/proa/proa.toml)
   add_custom_command(
     OUTPUT proa.1

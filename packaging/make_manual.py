@@ -4,8 +4,6 @@
     make_manual.py PROGRAM SETTINGS_FILE
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

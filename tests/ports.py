@@ -4,8 +4,6 @@ They lie below those that the system gives to connections, so a server finds its
 after a restart.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 import pathlib

@@ -169,7 +169,6 @@ class Language(RuleTest):
     def test_forbidden_words(self):
         self.refused("proa/core/a.cpp", "dynamic_cast<A*>(b);", "by type")
         self.refused("proa/runtime/a.cpp", "worker.detach();", "joins it")
-        self.refused("cli/a.cpp", "std::print(1);", "libstdc++ 12")
         self.refused("proa/base/a.hpp", "using namespace std;", "in a header")
         self.refused("proa/core/a.cpp", "// TODO: later", "name the issue")
         self.passes("proa/core/a.cpp", "// TODO(#12): later")

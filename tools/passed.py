@@ -4,8 +4,6 @@ What is kept is a digest of the file, every header of ours below it and the comm
 changes, the file is looked at again.
 """
 
-from __future__ import annotations
-
 import concurrent.futures
 import dataclasses
 import hashlib

@@ -8,7 +8,7 @@ import unittest
 
 MODULES = pathlib.Path(__file__).resolve().parent.parent / "cmake"
 PROJECT = f"""
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(probe LANGUAGES NONE)
 include({MODULES}/ProaLibrary.cmake)
 proa_library(base LAYER 0 HEADERS a.hpp)

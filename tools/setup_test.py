@@ -1,7 +1,5 @@
 """tools/setup asks apt-get for the packages that the release of Debian has."""
 
-from __future__ import annotations
-
 import os
 import pathlib
 import subprocess
@@ -11,6 +9,9 @@ import unittest
 # As on a system without packages. apt-cache succeeds silently for a name that other packages only mention.
 PROGRAMS = {
     "id": "echo 0",
+    "g++": 'echo "g++ (Debian 14.2.0-19) ${GCC:-16.1.0}"',
+    "cmake": 'echo "cmake version ${CMAKE:-4.10.0}"',
+    "python3": '[ -z "$NO_PYTHON" ] && echo "Python 3.15.0"',
     "dpkg-query": "",
     "apt-get": 'echo "$@" >&2',
     "apt-cache": r"""case $2 in
@@ -43,8 +44,16 @@ class Setup(unittest.TestCase):
             self.assertEqual(found - installed(), {"libboost-dev", "libboost-json-dev"})
 
     def test_leaves_out_an_optional_package_that_the_release_lacks(self) -> None:
-        for found in (installed(UNKNOWN="clang-14"), installed(MENTIONED="clang-14")):
-            self.assertEqual(found ^ installed(), {"clang-14"})
+        for found in (installed(UNKNOWN="clang-22"), installed(MENTIONED="clang-22")):
+            self.assertEqual(found ^ installed(), {"clang-22"})
+
+    def test_names_each_tool_that_is_too_old_and_installs_nothing(self) -> None:
+        with self.assertRaises(subprocess.CalledProcessError) as refused:
+            installed(GCC="9.5.0", CMAKE="4.3.4", NO_PYTHON="1")
+        self.assertEqual(refused.exception.stderr.splitlines()[:-1],
+                         ["Proa needs g++ 16 or newer, but PATH has 9.5.0.",
+                          "Proa needs cmake 4.4 or newer, but PATH has 4.3.4.",
+                          "Proa needs python3 3.15 or newer, but PATH has none."])
 
 
 if __name__ == "__main__":

@@ -7,8 +7,6 @@ g++ makes code small instead of fast if this load runs it rarely. So the load al
 waits for: snapshots, starts, a follower that catches up, TLS.
 """
 
-from __future__ import annotations
-
 import pathlib
 import random
 import subprocess

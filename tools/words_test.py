@@ -1,20 +1,16 @@
 """tools/words refuses what it must, and no more."""
 
-from __future__ import annotations
-
-import importlib.util
 import pathlib
 import sys
+import types
 import unittest
 from importlib.machinery import SourceFileLoader
 
 TOOL = str(pathlib.Path(__file__).with_name("words"))
 sys.dont_write_bytecode = True
-loader = SourceFileLoader("words", TOOL)
-spec = importlib.util.spec_from_loader("words", loader)
-assert spec is not None
-words = importlib.util.module_from_spec(spec)
-loader.exec_module(words)
+words = types.ModuleType("words")
+words.__file__ = TOOL
+SourceFileLoader("words", TOOL).exec_module(words)
 
 
 def found(name: str, content: str) -> list[tuple[int, str]]:

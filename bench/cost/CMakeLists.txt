@@ -9,7 +9,7 @@ proa_executable(write_costs
 # A sanitizer has allocations of its own.
 if(NOT PROA_SANITIZE)
   proa_test(costs LAYER 11 DEPS runtime SOURCES counted_calls.cpp syncs_test.cpp)
-  find_package(Python3 COMPONENTS Interpreter REQUIRED)
+  find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
   add_test(NAME costs.Writes
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/costs_test.py
                    $<TARGET_FILE:write_costs>)

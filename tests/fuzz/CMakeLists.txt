@@ -24,7 +24,7 @@ endfunction()
 
 set(corpus ${CMAKE_CURRENT_BINARY_DIR}/corpus)
 if(PROA_FUZZ)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
   add_custom_command(
     OUTPUT ${corpus}/made
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/make_corpus.py

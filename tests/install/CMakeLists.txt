@@ -4,7 +4,7 @@ if(PROA_SANITIZE OR NOT PROA_INSTALL)
   return()
 endif()
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 foreach(suite Installed Embedded)
   add_test(NAME install.${suite}
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py

@@ -7,8 +7,6 @@ Installed: against what `cmake --install BUILD` installs. Embedded: which files 
 that contains its sources. EmbeddedBuilds compiles such projects, which takes minutes: .ci/run consumers musl.
 """
 
-from __future__ import annotations
-
 import os
 import pathlib
 import shutil
@@ -23,7 +21,7 @@ from ports import free_ports  # noqa: E402
 
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
 COUNTER = ROOT / "examples" / "counter.cpp"
-COMPILERS = [("g++", "c++20"), ("g++", "c++23"), ("clang++-14", "c++20"), ("clang++-19", "c++23")]
+COMPILERS = [("g++", "c++20"), ("g++", "c++23"), ("clang++-22", "c++20"), ("clang++-22", "c++23")]
 
 
 def run(*command: str | pathlib.Path, **more: str) -> str:
@@ -35,8 +33,6 @@ def run(*command: str | pathlib.Path, **more: str) -> str:
 
 
 class Case(unittest.TestCase):
-    cmake: tuple[str | pathlib.Path, ...] = ("cmake",)
-
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
@@ -44,7 +40,7 @@ class Case(unittest.TestCase):
 
     def configure(self, way: str, *settings: str) -> pathlib.Path:
         build = self.folder / way
-        run(*self.cmake, "-S", ROOT / "tests/install/consumer", "-B", build, "-G", "Ninja",
+        run("cmake", "-S", ROOT / "tests/install/consumer", "-B", build, "-G", "Ninja",
             f"-DPROA_FROM={way}", f"-DPROA_SOURCE={ROOT}", *settings)
         return build
 
@@ -81,7 +77,7 @@ class Installed(Case):
             "-D", "CPACK_COMPONENTS_ALL=development")
         run("dpkg-deb", "--extract", next(self.folder.glob("libproa-dev_*.deb")), self.folder / "root")
         build = self.configure("installed", f"-DCMAKE_PREFIX_PATH={self.folder}/root/usr",
-                               f"-DCMAKE_CXX_COMPILER={shutil.which('clang++-19') or 'g++'}",
+                               f"-DCMAKE_CXX_COMPILER={shutil.which('clang++-22') or 'g++'}",
                                "-DCMAKE_CXX_STANDARD=23")
         run("cmake", "--build", build, "--target", "counter")
         self.check_counter(build / "counter")
@@ -164,9 +160,7 @@ class EmbeddedBuilds(Case):
         return build
 
     def test_gcc(self) -> None:
-        """With the oldest CMake."""
-        self.cmake = (ROOT / "tools/python_tool", "-r", ROOT / "tools/requirements-cmake.txt", "cmake")
-        self.assertIn('"dev"', run(*self.cmake, "-S", ROOT, "--list-presets"))
+        """In a project that is C++20."""
         for way in ("subdirectory", "fetched"):  # in one folder, so that Proa is compiled once
             self.build("subdirectory", f"-DPROA_FROM={way}", "-DCMAKE_CXX_COMPILER=g++",
                        "-DCMAKE_CXX_STANDARD=20", "-DCMAKE_CXX_FLAGS=-DBOOST_ASIO_NO_DEPRECATED",
@@ -174,7 +168,7 @@ class EmbeddedBuilds(Case):
 
     def test_libcxx(self) -> None:
         """Without TLS."""
-        self.build("fetched", "-DCMAKE_CXX_COMPILER=clang++-19", "-DCMAKE_CXX_FLAGS=-stdlib=libc++",
+        self.build("fetched", "-DCMAKE_CXX_COMPILER=clang++-22", "-DCMAKE_CXX_FLAGS=-stdlib=libc++",
                    "-DCMAKE_CXX_STANDARD=23", "-DPROA_TLS=OFF")
 
     def test_musl(self) -> None:

@@ -11,8 +11,6 @@ unified diff without line numbers. A hunk applies where its old lines stand, wha
 and line breaks are between their words; it is refused if they stand nowhere or in more than one place.
 """
 
-from __future__ import annotations
-
 import argparse
 import bisect
 import dataclasses

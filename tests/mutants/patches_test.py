@@ -1,7 +1,5 @@
 """tests/mutants/patches.py: what a patch survives, and when it is refused."""
 
-from __future__ import annotations
-
 import unittest
 
 import patches

@@ -1,6 +1,6 @@
 # Processes of the program, used as by people and scripts.
 if(TARGET proa)
-  find_package(Python3 COMPONENTS Interpreter REQUIRED)
+  find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
   set(with_jemalloc "")
   if(TARGET PkgConfig::proa_jemalloc)
     set(with_jemalloc Jemalloc)

@@ -4,8 +4,6 @@ Nothing here sleeps. Each function waits for a line of output, a reply or the en
 WAIT seconds at most.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 import os

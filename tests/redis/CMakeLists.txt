@@ -11,32 +11,21 @@ proa_executable(hiredis_client
 # The flags of hiredis change the system headers, which the precompiled header has without them.
 set_target_properties(hiredis_client PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 
-# The first interpreter that has the client library.
-foreach(python python3 /usr/bin/python3)
-  execute_process(COMMAND ${python} -c "import redis" RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
-  if(failed EQUAL 0)
-    add_test(NAME redis.real_clients
-             COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/real_clients_test.py
-                     ${PROJECT_BINARY_DIR}/bin)
-    set_tests_properties(redis.real_clients PROPERTIES TIMEOUT 300)
-    foreach(suite Sites LeaderDies)
-      add_test(NAME redis.programs.${suite}
-               COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py
-                       ${PROJECT_BINARY_DIR} ${suite})
-    endforeach()
-    # They share the folder into which they install libraries.
-    set_tests_properties(redis.programs.Sites redis.programs.LeaderDies
-                         PROPERTIES TIMEOUT 900 RESOURCE_LOCK redis_programs)
-    add_test(NAME redis.server_replies
-             COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/server_replies_test.py
-                     ${PROJECT_BINARY_DIR}/bin)
-    set_tests_properties(redis.server_replies PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
-    break()
-  endif()
+# These tests talk to the servers with redis-py.
+set(python ${PROJECT_SOURCE_DIR}/tools/python_tool -r ${CMAKE_CURRENT_SOURCE_DIR}/requirements.txt python)
+add_test(NAME redis.real_clients
+         COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/real_clients_test.py ${PROJECT_BINARY_DIR}/bin)
+set_tests_properties(redis.real_clients PROPERTIES TIMEOUT 300)
+foreach(suite Sites LeaderDies)
+  add_test(NAME redis.programs.${suite}
+           COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${PROJECT_BINARY_DIR} ${suite})
 endforeach()
-if(NOT failed EQUAL 0)
-  message(WARNING "SKIPPED redis.real_clients: no python3 here has the module redis (python3-redis)")
-endif()
+# They share the folder into which they install libraries.
+set_tests_properties(redis.programs.Sites redis.programs.LeaderDies
+                     PROPERTIES TIMEOUT 900 RESOURCE_LOCK redis_programs)
+add_test(NAME redis.server_replies
+         COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/server_replies_test.py ${PROJECT_BINARY_DIR}/bin)
+set_tests_properties(redis.server_replies PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
 
 # Servers in the simulator, from Redis clients down to the disks.
 proa_test(redis_sim

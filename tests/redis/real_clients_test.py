@@ -3,7 +3,7 @@
 
     real_clients_test.py BUILD/bin [TEST ...]
 
-Needs the module redis (python3-redis), redis-cli and redis-benchmark.
+Needs the module redis (requirements.txt), redis-cli and redis-benchmark.
 """
 
 import os

@@ -3,7 +3,7 @@
 
     server_replies_test.py BUILD/bin
 
-Needs the module redis (python3-redis) and redis-server, or redis-check-rdb of the package redis-tools, which
+Needs the module redis (requirements.txt) and redis-server, or redis-check-rdb of the package redis-tools, which
 is the same program.
 """
 

@@ -22,7 +22,7 @@ file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/moved_headers.cpp CONTENT "${i
 target_sources(released_programs PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/moved_headers.cpp)
 
 if(TARGET proa)
-  find_package(Python3 COMPONENTS Interpreter REQUIRED)
+  find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
   foreach(suite CommandLine ExitCodes Settings StoredData)
     add_test(NAME released.${suite}
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/released_test.py

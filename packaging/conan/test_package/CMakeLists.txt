@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(counter LANGUAGES CXX)
 
 find_package(proa REQUIRED)

@@ -1,7 +1,8 @@
 # A project that uses Proa. PROA_FROM: `installed`, `subdirectory` or `fetched`; PROA_SOURCE: the root of
 # Proa's sources.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # clang would need clang-scan-deps
 
 if(PROA_FROM STREQUAL "installed")
   find_package(proa 0.1 REQUIRED)
