@@ -56,7 +56,7 @@ Exit show(const std::string& command) {
   if (output == nullptr) return Exit::failed;
   std::string current;
   const auto tell = [&current] {
-    const bool is_progress = current.find("rps=") != std::string::npos;
+    const bool is_progress = current.contains("rps=");
     const std::size_t begin = current.find_first_not_of(' ');
     if (!is_progress && begin != std::string::npos) line("          " + current.substr(begin));
     current.clear();

@@ -245,7 +245,7 @@ Exit add_member_at(const ClusterOptions& options, const std::string& address, bo
 Exit remove_member(const ClusterOptions& options, const std::string& name, bool force) {
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto server = view.find(name);
-    const bool is_whole_id = name.find('#') != std::string::npos;  // an id is never used again
+    const bool is_whole_id = name.contains('#');  // an id is never used again
     if (!server && (!is_whole_id || view.members.empty())) return report_not_found(server.error());
     const Server gone = server ? *server : Server{.id = {name}};
     if (!server && !view.is_changing) return print_done_before(options, view, "removed", gone);

@@ -36,7 +36,7 @@ Exit exit_of(const Error& error) {
 bool may_have_had_effect(const Error& error) {
   constexpr std::array kInterruptions{Errc::leadership_lost, Errc::shutdown, Errc::deadline,
                                       Errc::peer_unreachable, Errc::protocol_error};
-  return error.outcome == Outcome::unknown && std::ranges::count(kInterruptions, error.code) > 0;
+  return error.outcome == Outcome::unknown && std::ranges::contains(kInterruptions, error.code);
 }
 
 /// The hint for an error without its own.

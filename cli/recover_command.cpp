@@ -26,7 +26,7 @@ struct RecoverOptions {
 Configuration known_to(const server::Recovery& recovery) {
   Configuration known = recovery.former_members();
   for (const Server& server : recovery.members().servers) {
-    if (std::ranges::count(known.servers, server) == 0) known.servers.push_back(server);
+    if (!std::ranges::contains(known.servers, server)) known.servers.push_back(server);
   }
   return known;
 }
@@ -62,7 +62,7 @@ std::vector<Server> left_out(const server::Recovery& recovery, const Configurati
 std::vector<Server> others(const server::Recovery& recovery, const Configuration& members) {
   std::vector<Server> servers = known_to(recovery).servers;
   for (const Server& server : members.servers) {
-    if (std::ranges::find(servers, server) == servers.end()) servers.push_back(server);
+    if (!std::ranges::contains(servers, server)) servers.push_back(server);
   }
   std::erase_if(servers, [&](const Server& server) { return server.id == recovery.id(); });
   return servers;
@@ -113,7 +113,7 @@ Exit refuse_unless_stopped(const std::vector<Server>& servers, const Configurati
     if (status || status.error().code == Errc::protocol_error) continue;
     const std::string& address = addresses[which].value;
     if (!listens[which]) unreached.push_back({servers[which].id.value, reason_of(status.error())});
-    if (!listens[which] || std::ranges::count(options.assume_stopped, address) > 0) continue;
+    if (!listens[which] || std::ranges::contains(options.assume_stopped, address)) continue;
     return report(
         Exit::usage,
         "a process at " + address +

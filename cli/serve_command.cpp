@@ -211,7 +211,7 @@ void warn_of_unknown_variables(Logger& logger) {
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text{*variable};
     const std::string_view name = text.substr(0, text.find('='));
-    if (!name.starts_with("PROA_") || std::ranges::find(known, name) != known.end()) continue;
+    if (!name.starts_with("PROA_") || std::ranges::contains(known, name)) continue;
     const std::string_view nearest = server::nearest_word(name, known);
     if (nearest.empty()) continue;
     logger.log(LogLevel::warn, "the environment variable " + std::string{name} +

@@ -104,7 +104,7 @@ std::vector<std::string> hosts_of(const server::ListedServer& server, const std:
 /// While a CA is replaced, the file has the other one, too.
 bool has_ca(const std::string& path, const CertifiedKey& ca) {
   const auto trusted = read_file(path);
-  return trusted && trusted->find(ca.certificate) != std::string::npos;
+  return trusted && trusted->contains(ca.certificate);
 }
 
 Result<void> certify(const server::ListedServer& server, const CertifiedKey& ca,

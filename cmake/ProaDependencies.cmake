@@ -57,7 +57,6 @@ if(PROA_JEMALLOC AND (PROA_PROGRAM OR PROA_TESTS)
 endif()
 
 if(PROA_TESTS)
-  find_package(fmt REQUIRED)                                 # fmt::fmt
   find_package(GTest REQUIRED)                               # GTest::gtest_main, GTest::gmock
   find_package(rapidcheck REQUIRED)                          # rapidcheck, rapidcheck_gtest
   find_package(benchmark REQUIRED)                           # benchmark::benchmark

@@ -4,7 +4,7 @@ proa_executable(bare_write_path
   DEPS    wire
   SOURCES bare_write_path.cpp follower.cpp leader.cpp log_file.cpp probes.cpp report.cpp
           requests.cpp system.cpp
-  LINK    fmt::fmt Threads::Threads)
+  LINK    Threads::Threads)
 
 # The commands that are due at 0, 1, ... 50 ms, however long the rounds take.
 add_test(NAME bench.PacedFloor

@@ -35,7 +35,7 @@ Result<HostPort> parse_host_port(std::string_view text) {
 }
 
 std::string to_string(const HostPort& address) {
-  const bool brackets = address.host.find(':') != std::string::npos;
+  const bool brackets = address.host.contains(':');
   std::string text = brackets ? "[" + address.host + "]" : address.host;
   return text.append(":").append(std::to_string(address.port));
 }

@@ -387,7 +387,7 @@ void TestCluster::sync(const ServerId& id) {
     fail(id.value + " writes entries from " + to_string(write.append.first) +
          " on behind a log that ends at " + to_string(disk.log.last()));
   }
-  disk.log.entries.insert(disk.log.entries.end(), unsynced.entries.begin(), unsynced.entries.end());
+  disk.log.entries.append_range(unsynced.entries);
   disk.commit_hint = write.commit_hint;
   step(id, Persisted{write.ticket});
 }

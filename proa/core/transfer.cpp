@@ -59,7 +59,7 @@ Result<ServerId> Consensus::best_voter(Instant now, const Leader& leader, Prefer
   };
   const Progress* best = nullptr;
   for (const Progress& peer : leader.peers) {
-    if (leader.transfer && std::ranges::count(leader.transfer->given_up, peer.server.id) > 0)
+    if (leader.transfer && std::ranges::contains(leader.transfer->given_up, peer.server.id))
       continue;
     if (peer.has_vote() && (best == nullptr || rank(*best) < rank(peer))) best = &peer;
   }

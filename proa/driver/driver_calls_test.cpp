@@ -372,7 +372,7 @@ TEST_F(DriverCallsWithLanes, ReadsOnceAllEntriesAreAppliedThatWereCommittedBefor
   ASSERT_EQ(listener->view.commit_index, LogIndex{4});
   ASSERT_EQ(journal.take().find("apply4..4"), std::string::npos);
   read(ReadLevel::leader);
-  run_until([this] { return std::ranges::count(journal.words, "query") > 0; });
+  run_until([this] { return std::ranges::contains(journal.words, "query"); });
   EXPECT_EQ(std::ranges::count(journal.words, "apply4..4"), 1);
 }
 

@@ -214,7 +214,7 @@ TEST_F(DriverWithASlowDisk, KeepsOnlyTheNewestTermWaiting) {
     settle();
   }
   runtime->set_task_max(Lane::log, {});
-  run_until([this] { return std::ranges::count(journal.words, "accepted") > 0; });
+  run_until([this] { return std::ranges::contains(journal.words, "accepted"); });
   const auto saves = [](const std::string& word) { return word.starts_with("save"); };
   EXPECT_EQ(std::ranges::count_if(journal.words, saves), 2) << journal.take();
 }

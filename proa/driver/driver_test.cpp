@@ -83,7 +83,7 @@ TEST_F(DriverOfAServer, RefusesProposalsWhileTheDiskIsFull) {
     EXPECT_EQ(answered(), "busy busy");
   }
   ASSERT_EQ(logger->lines.size(), 1U);
-  EXPECT_TRUE(logger->lines[0].find("the disk is full") != std::string::npos);
+  EXPECT_TRUE(logger->lines[0].contains("the disk is full"));
   logs->disk_is_full = false;
   propose();
   settle();

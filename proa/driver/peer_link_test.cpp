@@ -178,7 +178,7 @@ TEST_F(DriverWithoutCache, TakesASnapshotForAPeerWhenItsEntriesAreMissingFromThe
   logs->readable_from = {2};
   answer("c", Channel::append,
          AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
-  run_until([this] { return std::ranges::count(journal.words, "view") > 0; });
+  run_until([this] { return std::ranges::contains(journal.words, "view"); });
   EXPECT_FALSE(listener->failure.has_value());
 }
 
@@ -187,7 +187,7 @@ TEST_F(DriverWithoutCache, TakesASnapshotForAPeerWhenAReadReturnsNoEntry) {
   logs->reads_nothing = true;
   answer("c", Channel::append,
          AppendEntriesReply{.term = {2}, .last_log = {1}, .no_retry_backoff = true});
-  run_until([this] { return std::ranges::count(journal.words, "view") > 0; });
+  run_until([this] { return std::ranges::contains(journal.words, "view"); });
   EXPECT_FALSE(listener->failure.has_value());
 }
 

@@ -21,7 +21,7 @@ struct ThrowingFsm : Fsm {
 struct StandardError final : Logger {
   bool enabled(LogLevel) const override { return true; }
   void log(LogLevel, std::string_view text) override {
-    if (text.find("threw") != std::string_view::npos) std::cerr << "logged: " << text << std::endl;
+    if (text.contains("threw")) std::cerr << "logged: " << text << std::endl;
   }
 };
 
@@ -88,7 +88,7 @@ TEST(ACheckedSnapshot, IsReportedIfItsStateChangesBeforeItIsWritten) {
     MemorySnapshotStore snapshots;
     const auto sink = snapshots.create({});
     ASSERT_TRUE(view && sink && (*view)->write_to(**sink));
-    EXPECT_EQ(lines->all.find("differs from the state") != std::string::npos, changes);
+    EXPECT_EQ(lines->all.contains("differs from the state"), changes);
   }
 }
 

@@ -33,9 +33,8 @@ struct LogEnd : MemoryServers {
         << raft.error().detail;
   }
   bool has_logged(const std::string& part) const {
-    return std::ranges::any_of(logger->lines, [&](const std::string& line) {
-      return line.find(part) != std::string::npos;
-    });
+    return std::ranges::any_of(logger->lines,
+                               [&](const std::string& line) { return line.contains(part); });
   }
 
   std::shared_ptr<driver::RecordingLogger> logger = std::make_shared<driver::RecordingLogger>();

@@ -42,7 +42,7 @@ namespace {
 
 struct MemorySink final : SnapshotSink {
   Result<void> write(ByteView more) override {
-    bytes.insert(bytes.end(), more.begin(), more.end());
+    bytes.append_range(more);
     return {};
   }
   Result<void> close() override { return {}; }

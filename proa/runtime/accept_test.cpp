@@ -19,7 +19,7 @@ namespace {
 struct Complaint final : Logger {
   bool enabled(LogLevel) const override { return true; }
   void log(LogLevel, std::string_view text) override {
-    if (text.find("cannot accept a connection") != std::string_view::npos) heard.set_value();
+    if (text.contains("cannot accept a connection")) heard.set_value();
   }
   std::promise<void> heard;
 };

@@ -49,7 +49,7 @@ Result<void> check_host(std::string_view host) {
 
 Result<std::string> subject_names(const CertificateOptions& options) {
   std::vector<std::string> hosts{options.name};
-  hosts.insert(hosts.end(), options.hosts.begin(), options.hosts.end());
+  hosts.append_range(options.hosts);
   std::string text;
   for (const std::string& host : hosts) {
     PROA_TRY(check_host(host));

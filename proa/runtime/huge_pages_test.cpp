@@ -23,7 +23,7 @@ std::size_t huge_mappings() {
   std::ifstream mappings{"/proc/self/smaps"};
   std::size_t count = 0;
   for (std::string line; std::getline(mappings, line);) {
-    if (line.starts_with("VmFlags:") && line.find(" hg") != std::string::npos) ++count;
+    if (line.starts_with("VmFlags:") && line.contains(" hg")) ++count;
   }
   return count;
 }

@@ -29,8 +29,7 @@ class AwaitedLine final : public Logger {
   explicit AwaitedLine(std::string text) : text_(std::move(text)) {}
   bool enabled(LogLevel level) const override { return level >= LogLevel::warn; }
   void log(LogLevel, std::string_view line) override {
-    if (line.find(text_) != std::string_view::npos)
-      std::call_once(once_, [this] { seen_.set_value(); });
+    if (line.contains(text_)) std::call_once(once_, [this] { seen_.set_value(); });
   }
   bool arrives() { return seen_.get_future().wait_for(kLong) == std::future_status::ready; }
 

@@ -39,7 +39,7 @@ std::vector<std::byte> encode_slot(ByteView body, std::uint64_t sequence, std::u
   header.put(crc32c(body));
   header.put(std::uint32_t{0});
   std::vector<std::byte> slot = store::end_header(std::move(header));
-  slot.insert(slot.end(), body.begin(), body.end());
+  slot.append_range(body);
   slot.resize(std::min<std::uint64_t>((slot.size() + block - 1) / block * block, slot_bytes));
   return slot;
 }

@@ -16,8 +16,7 @@ void LogOutline::append(const EntriesSummary& entries) {
       term_starts_.push_back(start);
     }
   }
-  configurations_.insert(configurations_.end(), entries.configurations.begin(),
-                         entries.configurations.end());
+  configurations_.append_range(entries.configurations);
   next_ = proa::next(entries.entries.last);
 }
 

@@ -35,7 +35,7 @@ std::string FileSnapshotStore::Folder::path(const std::string& name) const {
 }
 
 bool FileSnapshotStore::Folder::is_name(const std::string& id) {
-  return !id.empty() && id.find('/') == std::string::npos;
+  return !id.empty() && !id.contains('/');
 }
 
 /// The file has the name that hashicorp/raft uses for the same check.

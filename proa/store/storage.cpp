@@ -73,7 +73,7 @@ Result<void> refuse_other_files(FileSystem& files, const std::string& directory)
                        " holds the data of a hashicorp/raft server; give this server an "
                        "empty directory and add it to the cluster as a new member");
   }
-  if (std::ranges::count(entries, "stable", &DirectoryEntry::name) > 0) {
+  if (std::ranges::contains(entries, "stable", &DirectoryEntry::name)) {
     return refused(Errc::invalid_config,
                    directory + " looks like a data directory of proa, but lacks the file " +
                        kMarkerName + "; delete nothing. If it is one, write the line `" +

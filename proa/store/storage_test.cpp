@@ -152,7 +152,7 @@ TEST(Storage, RefusesADirectoryWithOtherFilesWithoutAChange) {
     ASSERT_FALSE(opened) << name;
     EXPECT_EQ(opened.error().code, Errc::invalid_config);
     EXPECT_EQ(opened.error().outcome, Outcome::not_executed);
-    EXPECT_EQ(opened.error().detail.find("hashicorp") != std::string::npos, name == "raft.db");
+    EXPECT_EQ(opened.error().detail.contains("hashicorp"), name == "raft.db");
     EXPECT_EQ(content_of(disk), before);
   }
 }

@@ -190,7 +190,7 @@ TEST_F(WalDamage, RefusesABatchThatBelongsElsewhere) {
   const auto put = [&](store::BatchHeader header, ByteView entries) {
     header.chain = crc32c(entries, store::begin_chain(header));
     std::vector<std::byte> bytes = store::encode(header, store::crc_seed(segment->header));
-    bytes.insert(bytes.end(), entries.begin(), entries.end());
+    bytes.append_range(entries);
     overwrite(0, offset, bytes);
     start();
   };

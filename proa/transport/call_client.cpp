@@ -228,7 +228,7 @@ void CallOutbound::on_end(const Error& why) {
   Error reason = why;
   if (!has_had_hello_ && why.code == Errc::peer_unreachable) {
     reason.code = Errc::unsupported_protocol;
-    const bool has_advice = why.detail.find("; ") != std::string::npos;
+    const bool has_advice = why.detail.contains("; ");
     if (!has_advice)
       reason.detail +=
           " before the handshake, as servers with TLS or of hashicorp/raft do; it may also be "
@@ -245,7 +245,7 @@ void CallOutbound::fail(Error why) {
   connection_.reset();
   hello_.reset();
   hello_due_ = Instant::never();
-  const bool named = why.detail.find(to_.value) != std::string::npos;
+  const bool named = why.detail.contains(to_.value);
   last_failure_ = {.code = why.code,
                    .detail = named ? std::move(why.detail) : to_.value + ": " + why.detail};
   fail_all(last_failure_);

@@ -157,7 +157,7 @@ struct Campaign : BrokenNetwork {
   void feed(std::shared_ptr<BytePipe> state, std::uint64_t missing) {
     while (missing > 0) {
       std::vector<std::byte> chunk(std::min<std::uint64_t>(missing, 100'000));
-      for (std::uint64_t left = missing; std::byte & byte : chunk)
+      for (std::uint64_t left = missing; std::byte& byte : chunk)
         byte = static_cast<std::byte>(left-- % 251);
       const std::size_t size = chunk.size();
       if (!state->try_push(SharedBytes::take(std::move(chunk)))) break;

@@ -162,7 +162,7 @@ Reply empty_reply(RpcKind kind) {
 /// A server without pre-vote answers with this error. As in hashicorp/raft it counts as a grant, so
 /// that others can start an election.
 bool knows_no_pre_votes(RpcKind kind, const std::string& error) {
-  return kind == RpcKind::request_pre_vote && error.find("unexpected command") != std::string::npos;
+  return kind == RpcKind::request_pre_vote && error.contains("unexpected command");
 }
 
 Result<Reply> reply_of(RpcKind kind, const DecodedReply& decoded) {

@@ -117,7 +117,7 @@ TEST(InstallSnapshot, CarriesTheLeadersCommitIndex) {
     const auto arrived = decoder.next(SharedBytes::copy_of(bytes));
     ASSERT_TRUE(arrived && *arrived);
     EXPECT_EQ(std::get<InstallSnapshotRequest>(*(*arrived)->message).leader_commit, commit);
-    EXPECT_EQ(bytes.find("ProaLeaderCommit") != std::string::npos, commit != LogIndex{});
+    EXPECT_EQ(bytes.contains("ProaLeaderCommit"), commit != LogIndex{});
   }
 }
 

@@ -19,7 +19,7 @@ Result<ServerId> whole_id(const ServerId& listed, const Configuration& members) 
       found.push_back(member.id);
   }
   if (found.size() == 1) return found.front();
-  if (listed.value.find('#') != std::string::npos) return listed;
+  if (listed.value.contains('#')) return listed;
   return refused(Errc::invalid_config, "'" + listed.value +
                                            (found.empty() ? "' is no member that this server knows"
                                                           : "' is the name of several members") +

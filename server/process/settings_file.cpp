@@ -79,7 +79,7 @@ Result<std::string> read_text(const std::string& path) {
 /// Some editors write UTF-16, with a mark of two bytes in front or a zero byte beside each letter.
 bool is_utf16(std::string_view text) {
   return text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff") ||
-         text.substr(0, 2).find('\0') != std::string_view::npos;
+         text.substr(0, 2).contains('\0');
 }
 
 }  // namespace

@@ -20,7 +20,7 @@ std::shared_ptr<FileSystem> make_file_system(TestDisk kind) {
       std::move(disk), [syncs, fate](const std::string& path) {
         // Enough for a restarted server to join its cluster again before the faults begin.
         constexpr int kGoodSyncs = 300;
-        const bool is_log = path.find("/log/") != std::string::npos;
+        const bool is_log = path.contains("/log/");
         return is_log && ++*syncs > kGoodSyncs ? fate : testing::SyncFate::done;
       });
 }

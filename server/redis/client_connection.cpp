@@ -1,8 +1,8 @@
 #include "server/redis/client_connection.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
-#include <numeric>
 #include <utility>
 
 #include "server/redis/command_facts.hpp"
@@ -43,7 +43,7 @@ ClientConnection::ClientConnection(Session session, std::unique_ptr<Stream> stre
       parser_(session_.server->options.request) {}
 
 std::size_t ClientConnection::unanswered() const {
-  return std::accumulate(in_flight_.begin(), in_flight_.end(), std::size_t{0});
+  return std::ranges::fold_left(in_flight_, std::size_t{0}, std::plus{});
 }
 
 // ---- Requests ----

@@ -57,8 +57,7 @@ std::vector<std::string> categories_of(const CommandSpec& command) {
   }
   std::vector<std::string> categories;
   for (const std::string_view category : kAll) {
-    if (std::ranges::find(found, category) != found.end())
-      categories.push_back("@" + std::string{category});
+    if (std::ranges::contains(found, category)) categories.push_back("@" + std::string{category});
   }
   return categories;
 }

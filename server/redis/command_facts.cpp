@@ -196,7 +196,7 @@ std::vector<std::string_view> split(std::string_view text, std::string_view sepa
 
 bool has_flag(std::string_view command, std::string_view flag) {
   const std::vector<std::string_view> flags = split(facts_of(command).flags, " ");
-  return std::ranges::find(flags, flag) != flags.end();
+  return std::ranges::contains(flags, flag);
 }
 
 }  // namespace proa::server

@@ -159,7 +159,7 @@ std::span<const CommandSpec> all_subcommands() { return kSubcommands; }
 
 ChosenCommand choose_command(Arguments arguments) {
   const CommandSpec* command = find_command(arguments.front());
-  if (command == nullptr || command->name.find('|') != std::string_view::npos) {
+  if (command == nullptr || command->name.contains('|')) {
     return {.error = unknown_command_text(arguments)};
   }
   if (std::holds_alternative<HasSubcommands>(command->run) && arguments.size() > 1) {

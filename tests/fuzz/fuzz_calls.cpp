@@ -32,7 +32,7 @@ std::vector<std::byte> hello_with(ByteView body) {
   std::vector<std::byte> hello{valid.view().begin(), valid.view().begin() + kBeforeLength};
   hello.push_back(static_cast<std::byte>(body.size() >> 8));
   hello.push_back(static_cast<std::byte>(body.size()));
-  hello.insert(hello.end(), body.begin(), body.end());
+  hello.append_range(body);
   return hello;
 }
 

@@ -63,7 +63,7 @@ void test_dump(const SharedBytes& input) {
     dump += static_cast<char>(crc.checksum() >> shift);
   const auto value = kv::restored(view_of(dump));
   if (const auto* const refusal = std::get_if<kv::Refusal>(&value)) {
-    PROA_ASSERT(input.size() < 2 || refusal->text.find("checksum") == std::string::npos);
+    PROA_ASSERT(input.size() < 2 || !refusal->text.contains("checksum"));
     return;
   }
   PROA_ASSERT(kv::restored(kv::dump_of(std::get<SharedBytes>(value))) == value);

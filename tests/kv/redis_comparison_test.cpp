@@ -108,7 +108,7 @@ class RedisComparison : public ::testing::TestWithParam<resp::Protocol> {
     reference = std::make_unique<ReferenceServer>();
     own.protocol = GetParam();
     reference->ask({"HELLO", std::to_string(static_cast<int>(GetParam()))});
-    is_redis_7_0 = reference->ask({"INFO"}).find("redis_version:7.0.") != std::string::npos;
+    is_redis_7_0 = reference->ask({"INFO"}).contains("redis_version:7.0.");
   }
 
   /// The clock of redis-server.

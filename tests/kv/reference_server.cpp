@@ -40,7 +40,7 @@ std::string path_of_program() {
 void wait_until_ready(int output) {
   std::string log;
   std::array<char, 4096> buffer = {};
-  while (to_lower(log).find(kReady) == std::string::npos) {
+  while (!to_lower(log).contains(kReady)) {
     const ssize_t got = ::read(output, buffer.data(), buffer.size());
     PROA_ASSERT(got > 0);  // redis-server has ended
     log.append(buffer.data(), static_cast<std::size_t>(got));

@@ -120,7 +120,7 @@ void CampaignFaults::cut_off(const Group& victims) {
   const auto mode = static_cast<testing::CutMode>(random_.below(3));
   const bool both_ways = random_.percent(60);
   for (std::size_t other = 0; other < cluster_.size(); ++other) {
-    if (std::ranges::count(victims, other) > 0) continue;
+    if (std::ranges::contains(victims, other)) continue;
     if (victims.size() == 1 && random_.percent(20)) continue;
     for (const std::size_t victim : victims) {
       cluster_.cut(victim, other, mode);

@@ -73,7 +73,7 @@ std::vector<std::string> ClientHistory::keys() const {
 std::vector<Operation> ClientHistory::operations() const {
   std::vector<Operation> all;
   for (const auto& [key, operations] : keys_)
-    all.insert(all.end(), operations.begin(), operations.end());
+    all.append_range(operations);
   return all;
 }
 

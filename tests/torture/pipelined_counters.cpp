@@ -23,7 +23,7 @@ std::optional<resp::ClientReply> next_reply(cli::RedisClient& client) {
 bool has_right_form(bool increments, const resp::ClientReply& reply) {
   if (reply.type != resp::ReplyType::error)
     return increments == (reply.type == resp::ReplyType::integer);
-  return !reply.text.starts_with("ERR") && reply.text.find("does not fit") == std::string::npos;
+  return !reply.text.starts_with("ERR") && !reply.text.contains("does not fit");
 }
 
 }  // namespace

@@ -110,7 +110,7 @@ struct Sum {
 
 void run(const Pass& pass, const Arguments& arguments, Sum& sum) {
   for (const auto& trace : all_traces(pass.sector_bytes)) {
-    if (trace->name().find(arguments.part) == std::string::npos) continue;
+    if (!trace->name().contains(arguments.part)) continue;
     running = "crash_exhaustion --trace \"" + trace->name() + "\"";
     if (arguments.is_long) running += " --long";
     if (!arguments.mutant.empty()) running += " --mutant \"" + arguments.mutant + "\"";

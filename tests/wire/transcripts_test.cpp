@@ -69,7 +69,7 @@ class Connection {
     const auto decoded = requests_.next(unread);
     if (!decoded) {
       is_broken_ = true;
-      const bool unknown = decoded.error().detail.find("unknown rpc type") != std::string::npos;
+      const bool unknown = decoded.error().detail.contains("unknown rpc type");
       ++counts_[unknown ? "unknown type" : "request cut off or undecodable"];
       return false;
     }

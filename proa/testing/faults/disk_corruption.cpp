@@ -76,7 +76,7 @@ std::vector<DiskPlace> snapshot_at_rest(const SimDisk& disk, const std::string& 
   const std::string prefix =
       directory + "/snapshots/" + to_string(last.term) + "-" + to_string(last.index) + "-";
   disk.for_each_file([&](const std::string& path, const SimInode& file) {
-    if (!path.starts_with(prefix) || path.find(".tmp/") != std::string::npos) return;
+    if (!path.starts_with(prefix) || path.contains(".tmp/")) return;
     if (is_at_rest(file)) places.push_back({.path = path, .begin = 0, .end = file.cache.size()});
   });
   return places;

@@ -1,7 +1,6 @@
 #include "proa/testing/replay/journal.hpp"
 
-#include <array>
-#include <cstdio>
+#include <format>
 #include <utility>
 
 namespace proa::testing {
@@ -167,11 +166,8 @@ std::string to_string(const JournalEvent& event) {
   const std::int64_t us = event.at.since_start.count() / kNanosecondsPerMicrosecond;
   std::string who = name_of(event.server) + " " + mark_of(event.what);
   if (event.peer != kNoServer) who += " " + name_of(event.peer);
-  std::array<char, 80> head = {};
-  std::snprintf(head.data(), head.size(), "%5lld.%06lld  %-*s ",
-                static_cast<long long>(us / kMicrosecondsPerSecond),
-                static_cast<long long>(us % kMicrosecondsPerSecond), kWhoColumns, who.c_str());
-  return head.data() + event.text;
+  return std::format("{:5}.{:06}  {:{}} {}", us / kMicrosecondsPerSecond,
+                     us % kMicrosecondsPerSecond, who, kWhoColumns, event.text);
 }
 
 }  // namespace proa::testing

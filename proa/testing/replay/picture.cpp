@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
+#include <format>
 #include <optional>
 
 #include "proa/testing/replay/svg_writer.hpp"
@@ -42,11 +42,7 @@ std::string time_text(Instant at) {
   constexpr std::int64_t kNanosecondsPerMicrosecond = 1000;
   constexpr std::int64_t kMicrosecondsPerSecond = 1'000'000;
   const std::int64_t us = at.since_start.count() / kNanosecondsPerMicrosecond;
-  std::array<char, 40> text = {};
-  std::snprintf(text.data(), text.size(), "%lld.%06lld",
-                static_cast<long long>(us / kMicrosecondsPerSecond),
-                static_cast<long long>(us % kMicrosecondsPerSecond));
-  return text.data();
+  return std::format("{}.{:06}", us / kMicrosecondsPerSecond, us % kMicrosecondsPerSecond);
 }
 
 std::string shortened(const std::string& text) {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <cstdio>
 #include <cstring>
+#include <format>
 #include <optional>
 
 #include "proa/base/assert.hpp"
@@ -20,11 +20,7 @@ constexpr std::size_t kColumns = 5;
 
 std::string time_text(Instant at) {
   const std::int64_t us = at.since_start.count() / kNanosecondsPerMicrosecond;
-  std::array<char, 40> text = {};
-  std::snprintf(text.data(), text.size(), "%4lld.%06lld",
-                static_cast<long long>(us / kMicrosecondsPerSecond),
-                static_cast<long long>(us % kMicrosecondsPerSecond));
-  return text.data();
+  return std::format("{:4}.{:06}", us / kMicrosecondsPerSecond, us % kMicrosecondsPerSecond);
 }
 
 std::string in_one_line(std::string text) {
@@ -109,7 +105,7 @@ class Parser {
   }
 
   Result<void> parse_line(std::string_view line) {
-    if (line.find('|') != std::string_view::npos && line.front() <= '9') return parse_span(line);
+    if (line.contains('|') && line.front() <= '9') return parse_span(line);
     const std::string_view key = take(line, ' ');
     if (key == "mutant") {
       file_.mutant = line;

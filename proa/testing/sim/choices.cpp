@@ -1,7 +1,7 @@
 #include "proa/testing/sim/choices.hpp"
 
 #include <algorithm>
-#include <numeric>
+#include <functional>
 
 #include "proa/base/checksum.hpp"
 
@@ -14,7 +14,7 @@ Choices Choices::apart(std::string name) const {
 }
 
 std::size_t Choices::weighted(std::span<const std::uint64_t> weights) {
-  const std::uint64_t sum = std::accumulate(weights.begin(), weights.end(), std::uint64_t{0});
+  const std::uint64_t sum = std::ranges::fold_left(weights, std::uint64_t{0}, std::plus{});
   std::uint64_t left = random_.below(std::max<std::uint64_t>(sum, 1));
   std::size_t index = 0;
   while (index + 1 < weights.size() && left >= weights[index])
