@@ -48,7 +48,8 @@ class Cluster:
         return code
 
     def client(self, server, **options):
-        return redis.Redis(port=self.client_ports[server], socket_timeout=WAIT_S, **options)
+        # The programs in programs/ speak RESP3, the default of this library.
+        return redis.Redis(port=self.client_ports[server], socket_timeout=WAIT_S, protocol=2, **options)
 
     def leader(self):
         """The number of the leader; waits until there is one."""

@@ -148,11 +148,11 @@ class ServerReplies(unittest.TestCase):
                     self.assertEqual(expected, got)
 
     def test_documentation_has_the_arguments_of_redis(self):
-        reference = redis.Redis(unix_socket_path=self.path)
+        reference = redis.Redis(unix_socket_path=self.path, protocol=2)
         if not reference.info("server")["redis_version"].startswith("7.0."):
             self.skipTest("Proa names the arguments as Redis 7.0 does")
         expected = documented(reference)
-        got = documented(redis.Redis(port=self.port))
+        got = documented(redis.Redis(port=self.port, protocol=2))
         self.assertGreater(len(got), 90)
         for name in expected.keys() & got.keys():
             with self.subTest(name):
