@@ -37,9 +37,8 @@ struct Transfer {
   ProposalId id = {};  ///< 0: no caller waits, see Consensus::check_stalls
   ServerId target = {};
   Instant deadline = {};
-  bool timeout_now_sent = false;        ///< to `target`
-  bool has_told_one = false;            ///< also an earlier target, which may campaign after all
-  Instant may_change_until = {};        ///< its target, if the caller has named none
+  bool timeout_now_sent = false;
+  Instant may_change_until = {};        ///< the target; 0 if the caller has named one
   std::vector<ServerId> given_up = {};  ///< earlier targets
 };
 

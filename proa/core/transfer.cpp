@@ -80,7 +80,7 @@ void Consensus::send_timeout_now_if_ready(Instant now) {
   if (transfer.id != ProposalId{} && commit_index_ < last_index()) return;
   send(transfer.target, TimeoutNowRequest{.leader = options_.self},
        {.term = leader->term, .kind = SentKind::timeout_now});
-  transfer.timeout_now_sent = transfer.has_told_one = true;
+  transfer.timeout_now_sent = true;
   transfer.deadline = now + options_.election_timeout;
 }
 
@@ -89,7 +89,7 @@ void Consensus::check_transfer(Instant now, Leader& leader) {
   end_transfer(
       leader,
       Error{.code = Errc::deadline,
-            .outcome = leader.transfer->has_told_one ? Outcome::unknown : Outcome::not_executed,
+            .outcome = leader.transfer->timeout_now_sent ? Outcome::unknown : Outcome::not_executed,
             .detail = "leadership transfer timeout: " + leader.transfer->target.value +
                       " did not become the leader in time"});
   begin_waiting_changes(now);  // they waited for the transfer; the next commit may be far off
@@ -105,15 +105,16 @@ void Consensus::end_transfer(Leader& leader, std::optional<Error> error) {
 }
 
 /// The target may have stopped a moment before the leader chose it. The next one has what is left
-/// of the time for the first step. A transfer that could fail at once waits for no voter that lags.
+/// of the time for the first step. It needs as much of the log as the target has, so after a failed
+/// TimeoutNow it gets the next one at once.
 bool Consensus::change_target(Instant now, Leader& leader) {
   Transfer& transfer = *leader.transfer;
-  if (transfer.may_change_until <= now) return false;
+  const Progress* const target = leader.find(transfer.target);
+  if (transfer.may_change_until <= now || target == nullptr) return false;
   transfer.given_up.push_back(transfer.target);
   const Result<ServerId> other = best_voter(now, leader, Prefer::applied_log);
   const Progress* const peer = other ? leader.find(*other) : nullptr;
-  const LogIndex needed = transfer.timeout_now_sent ? last_index() : LogIndex{};
-  if (peer == nullptr || !answered_lately(now, *peer) || peer->match_index < needed) {
+  if (peer == nullptr || !answered_lately(now, *peer) || peer->match_index < target->match_index) {
     transfer.given_up.pop_back();
     return false;
   }

@@ -196,6 +196,16 @@ TEST(Transfer, LeavesAnUnreachableTargetOnlyIfTheCallerHasNamedNone) {
   }
 }
 
+TEST(Transfer, DoesNotLeaveItsTargetForAVoterWithLessOfTheLog) {
+  Consensus server = test::server({.configuration = voters({a, b, c, d})});
+  const std::vector<Sent> sent = elect(server);
+  server.step(late(), acknowledged(b, sent[0]));
+  server.step(late(), TransferRequested{.id = {7}});
+  server.step(late(), failed(b, SentKind::heartbeat));
+  server.step(late(), acknowledged(d, sent[2]));
+  EXPECT_EQ(timeout_nows(server.take_effects()), (std::vector{timeout_now_to(b)}));
+}
+
 // The previous change was committed during the transfer, so no later commit starts the next one.
 TEST(Transfer, ThatFailsStartsWaitingChanges) {
   for (const bool in_time : {false, true}) {
