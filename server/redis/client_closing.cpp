@@ -35,8 +35,10 @@ void ClientConnection::finish() {
 void ClientConnection::notice_slow_reading() {
   if (undelivered_bytes_ == 0) return;
   const std::size_t before = std::exchange(undelivered_bytes_, stream_->unacknowledged_bytes());
-  if (undelivered_bytes_ > 0 && undelivered_bytes_ < before)
-    session_.active_at = session_.server->runtime->now();
+  // A socket that is empty at the first look may have been so for long.
+  const bool has_read = undelivered_bytes_ < before && (undelivered_bytes_ > 0 || reads_slowly_);
+  if (has_read) session_.active_at = session_.server->runtime->now();
+  reads_slowly_ = undelivered_bytes_ > 0;
 }
 
 void ClientConnection::dismiss() {

@@ -246,6 +246,22 @@ TEST_F(ClientCommands, AClientThatTakesBytesFromTheSocketIsNotIdle) {
   EXPECT_THAT(ask(connect(), "CLIENT LIST\r\n"), Not(HasSubstr("id=1 ")));
 }
 
+TEST_F(ClientCommands, AClientIsIdleOnlyAfterItHasReadALongReplyAndShortOnes) {
+  start({.idle_max = 2s});
+  Client& client = connect();
+  ask(client, "SETRANGE long 33000 x\r\nSETRANGE short 1000 x\r\n");
+  streams.options().bytes_per_second = 20'000;
+  ask(client, "GET long\r\n");
+  streams.options().bytes_per_second = 2000;
+  for (int request = 0; request < 15; ++request)
+    ask(client, "GET short\r\n");
+  run_for(9s);  // it has had all of it for less than 2 s
+  streams.options().bytes_per_second = 0;
+  EXPECT_THAT(ask(connect(), "CLIENT LIST\r\n"), HasSubstr("id=1 "));
+  run_for(4s);
+  EXPECT_THAT(ask(connect(), "CLIENT LIST\r\n"), Not(HasSubstr("id=1 ")));
+}
+
 TEST_F(ClientCommands, AClientThatIsPausedIsNotIdle) {
   start({.idle_max = 10s});
   Client& client = connect();

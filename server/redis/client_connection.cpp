@@ -457,8 +457,11 @@ void ClientConnection::write_replies() {
     const auto written = outbox_.write_to(*stream_);
     if (outbox_.bytes() < before) {
       session_.active_at = session_.server->runtime->now();
-      const bool may_take_long = before >= kLongReplyBytes || !outbox_.empty();
-      undelivered_bytes_ = may_take_long ? stream_->unacknowledged_bytes() : 0;
+      if (before >= kLongReplyBytes || !outbox_.empty()) {
+        undelivered_bytes_ = stream_->unacknowledged_bytes();
+      } else if (undelivered_bytes_ > 0) {
+        undelivered_bytes_ += before;  // at most; asking would cost each reply a system call
+      }
     }
     if (written) return;
     log_end(written.error());

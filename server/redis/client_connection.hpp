@@ -193,6 +193,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool is_dismissed_ = false;                  ///< see dismiss()
   bool input_ended_ = false;                   ///< no more bytes arrive
   bool client_is_gone_ = false;                ///< replies cannot be sent and are dropped
+  bool reads_slowly_ = false;                  ///< see notice_slow_reading()
   bool flush_is_scheduled_ = false;
   bool silence_is_watched_ = false;  ///< or was logged; see watch_silence()
 

@@ -30,10 +30,14 @@ std::size_t ClientConnection::padding_of(const DataRequest& request) const {
   return server.options.bytes_in_flight_max / copies;
 }
 
-/// The writes before a command may free the memory that it lacks. A pipeline waits in vain only
-/// once, or a full server would need a commit for each of its writes.
+/// The writes before a command may free the memory that it lacks. If they do not, the pipeline
+/// waits again only after the server has had memory. Otherwise a full server would need a commit
+/// for each of its writes.
 bool ClientConnection::awaits_memory(bool lacks_memory) {
-  if (memory_wait_ == MemoryWait::in_vain) return false;
+  if (memory_wait_ == MemoryWait::in_vain) {
+    if (!session_.server->is_out_of_memory()) memory_wait_ = MemoryWait::none;
+    return false;
+  }
   const bool waits = lacks_memory && in_flight(Route::write) > 0;
   if (waits) {
     memory_wait_ = MemoryWait::open;

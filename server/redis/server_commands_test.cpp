@@ -81,6 +81,23 @@ TEST_F(ServerCommands, AWriteFindsTheMemoryThatItsPipelineHasFreed) {
   EXPECT_EQ(take_received(client), ":1\r\n+OK\r\n");
 }
 
+TEST_F(ServerCommands, AnEndlessPipelineWaitsForMemoryAgainOnceThereWasSome) {
+  start({.memory_max = 10'000});
+  Client& client = connect();
+  const auto send_at = [&](std::uint64_t stored, const std::string& commands) {
+    replica->bytes = stored;
+    send(client, commands);
+  };
+  send_at(20'000, "DEL k\r\nSET a 1\r\nDEL k\r\n");
+  answer();
+  send_at(0, "DEL k\r\n");
+  send_at(20'000, "SET a 1\r\n");
+  replica->bytes = 0;
+  answer();
+  answer();
+  EXPECT_EQ(take_received(client), ":0\r\n" + std::string{kOutOfMemory} + ":0\r\n:0\r\n+OK\r\n");
+}
+
 TEST_F(ServerCommands, InfoTellsTheMemoryInUse) {
   start({.memory_max = 3 << 20});
   replica->bytes = (2 << 20) + (512 << 10);

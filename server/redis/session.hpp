@@ -91,7 +91,7 @@ struct ServerContext {
   static constexpr Duration kMemoryCheckPause = std::chrono::milliseconds{1};
   Instant next_memory_check = {};
   std::uint64_t replica_bytes = 0;    ///< at the last check
-  std::uint64_t unapplied_bytes = 0;  ///< the same
+  std::uint64_t unapplied_bytes = 0;  ///< at the last check
 };
 
 struct QueuedCommand {

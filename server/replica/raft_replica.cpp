@@ -162,22 +162,31 @@ ReplicaStatus RaftReplica::status() const {
 /// kCatchUpLimit or an error: the callers work without a leader, too.
 void RaftReplica::catch_up(Fn<void()> then) {
   if (leads() || !status_.leader) return then();
-  const Instant limit = parts_.runtime->now() + kCatchUpLimit;
-  auto on_index = [weak = weak_from_this(), limit, sent = sent_bytes_,
+  auto on_index = [weak = weak_from_this(), sent = sent_bytes_,
                    then = std::move(then)](const Result<LogIndex>& index) mutable {
-    const auto self = weak.lock();
-    if (self == nullptr || !index) return then();
-    const Duration left = limit - self->parts_.runtime->now();
-    if (left <= Duration{}) return then();
-    self->raft().wait_applied(*index).within(left).then(
-        [weak, sent, then = std::move(then)](const Result<LogIndex>& applied) mutable {
-          if (const auto replica = weak.lock(); replica != nullptr && applied) {
-            replica->applied_bytes_ = std::max(replica->applied_bytes_, sent);
-          }
-          then();
-        });
+    if (const auto self = weak.lock()) {
+      if (index) self->count_applied(sent);
+      if (!index && index.error().code == Errc::deadline) self->count_applied_later();
+    }
+    then();
   };
   raft().read_index().within(kCatchUpLimit).then(std::move(on_index));
+}
+
+/// Or a follower that always lags would count every write that it has ever forwarded.
+void RaftReplica::count_applied_later() {
+  if (std::exchange(counts_later_, true)) return;
+  raft().read_index().then(
+      [weak = weak_from_this(), sent = sent_bytes_](const Result<LogIndex>& index) {
+        const auto self = weak.lock();
+        if (self == nullptr) return;
+        self->counts_later_ = false;
+        if (index) self->count_applied(sent);
+      });
+}
+
+void RaftReplica::count_applied(std::uint64_t sent) {
+  applied_bytes_ = std::max(applied_bytes_, sent);
 }
 
 void RaftReplica::snapshot(Fn<void(Result<void>)> done) {

@@ -82,6 +82,8 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void check_later();
   void check_open_writes();
   void catch_up(Fn<void()> then);
+  void count_applied_later();
+  void count_applied(std::uint64_t sent);
   ReplyDone after_catching_up(ReplyDone done);
 
   void try_read(PendingReads reads);
@@ -115,8 +117,9 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::uint64_t expiries_ = 0;  ///< that reads needed
   std::uint64_t forwarded_writes_ = 0;
   std::uint64_t forwarded_reads_ = 0;
-  std::uint64_t sent_bytes_ = 0;     ///< that the forwarded writes may store
-  std::uint64_t applied_bytes_ = 0;  ///< those sent before the last catch_up() that succeeded
+  std::uint64_t sent_bytes_ = 0;     ///< an estimate of what all forwarded writes store
+  std::uint64_t applied_bytes_ = 0;  ///< the part of it that is known to be applied
+  bool counts_later_ = false;
 };
 
 }  // namespace proa::server

@@ -87,7 +87,7 @@ class Replica {
   virtual std::uint64_t stored_bytes() const { return 0; }
   /// Bytes of the requests that other servers have sent and that are not answered yet.
   virtual std::uint64_t forwarded_bytes() const { return 0; }
-  /// What the writes may store that this follower has sent since it last caught up.
+  /// Estimated bytes of the writes that this follower has forwarded since it last caught up.
   virtual std::uint64_t unapplied_bytes() const { return 0; }
   /// Stores a snapshot on this server, unless the last one has everything. A follower catches up
   /// first. `done` runs once, on the loop. Errors: not_leader, the server is starting; those of
