@@ -81,7 +81,7 @@ def go_command():
 def java_command(script):
     java, maven = runtime("java"), runtime("mvn")
     folder = installed("java", "pom.xml", lambda folder: run(
-        folder, maven, "--quiet", "--batch-mode", "dependency:copy-dependencies",
+        folder, maven, "--quiet", "--batch-mode", "enforcer:enforce", "dependency:copy-dependencies",
         "-DoutputDirectory=libraries"))
     return [java, "-cp", f"{folder}/libraries/*", SOURCES / script]
 

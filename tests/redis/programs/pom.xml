@@ -3,12 +3,6 @@
   <groupId>proa</groupId>
   <artifactId>redis-programs</artifactId>
   <version>1</version>
-  <prerequisites>
-    <maven>3.10</maven>
-  </prerequisites>
-  <properties>
-    <maven.compiler.release>25</maven.compiler.release>
-  </properties>
   <dependencies>
     <dependency>
       <groupId>redis.clients</groupId>
@@ -16,4 +10,18 @@
       <version>8.0.2</version>
     </dependency>
   </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <configuration>
+          <rules>
+            <requireJavaVersion><version>25</version></requireJavaVersion>
+            <requireMavenVersion><version>3.10</version></requireMavenVersion>
+          </rules>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>
