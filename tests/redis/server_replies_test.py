@@ -3,8 +3,8 @@
 
     server_replies_test.py BUILD/bin
 
-Needs the module redis (requirements.txt) and redis-server, or redis-check-rdb of the package redis-tools, which
-is the same program.
+Needs the module redis (requirements.txt) and redis-server, or redis-check-rdb of the package redis-tools,
+which is the same program.
 """
 
 import contextlib
