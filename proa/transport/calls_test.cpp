@@ -107,10 +107,10 @@ TEST_F(Calls, MayReplaceTheirOwnHandler) {
   const std::weak_ptr<int> watched = capture;
   server->on(kKept, [this, &watched, capture = std::move(capture)](const CallHello&, SharedBytes,
                                                                    CallRespond respond) {
-    const std::weak_ptr<int> own = watched;
+    const auto* const outside = &watched;  // without the captures, which may be freed
     server->on(kKept,
                [](const CallHello&, SharedBytes body, CallRespond echo) { echo(std::move(body)); });
-    respond(SharedBytes::copy_of(std::string{own.expired() ? "freed" : "first"}));
+    respond(SharedBytes::copy_of(std::string{outside->expired() ? "freed" : "first"}));
   });
   connect();
   call(kKept, "");
