@@ -103,7 +103,7 @@ void RaftReplica::check_later() {
     const auto self = weak.lock();
     if (self == nullptr) return;
     if (self->client_address_term_ == Term{}) self->request_client_address(self->status_.term);
-    self->check_open_writes();
+    self->check_proposed_writes();
     self->check_later();
   });
 }
@@ -213,9 +213,9 @@ ReplyDone RaftReplica::after_catching_up(ReplyDone done) {
 }
 
 void RaftReplica::write(std::vector<Write> batch) {
-  if (open_writes_.is_stalled()) check_open_writes();
-  if (!may_wait() || open_writes_.is_stalled()) {
-    const Error why = may_wait() ? OpenWrites::refusal() : not_leader();
+  if (proposed_writes_.is_stalled()) check_proposed_writes();
+  if (!may_wait() || proposed_writes_.is_stalled()) {
+    const Error why = may_wait() ? ProposedWrites::refusal() : not_leader();
     return parts_.runtime->loop().post(
         [batch = std::move(batch), why]() mutable { fail_all(batch, why); });
   }
@@ -229,11 +229,11 @@ void RaftReplica::write(std::vector<Write> batch) {
     commands.push_back({.command = one.command, .client = one.client});
     if (one.catches_up) one.done = after_catching_up(std::move(one.done));
   }
-  open_writes_.add(std::move(batch), raft().apply_all(std::move(commands)));
+  proposed_writes_.add(std::move(batch), raft().apply_all(std::move(commands)));
 }
 
-void RaftReplica::check_open_writes() {
-  open_writes_.check(parts_.runtime->now(), raft().status());
+void RaftReplica::check_proposed_writes() {
+  proposed_writes_.check(parts_.runtime->now(), raft().status());
 }
 
 // ---- Calls of followers ----

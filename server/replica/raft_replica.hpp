@@ -12,7 +12,7 @@
 #include "server/replica/expirer.hpp"
 #include "server/replica/forwarded_messages.hpp"
 #include "server/replica/large_answers.hpp"
-#include "server/replica/open_writes.hpp"
+#include "server/replica/proposed_writes.hpp"
 #include "server/replica/read_index_batcher.hpp"
 #include "server/replica/replica.hpp"
 #include "server/replica/store_answers.hpp"
@@ -80,7 +80,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void request_client_address(Term term);
   void on_client_address(const Result<SharedBytes>& answer);
   void check_later();
-  void check_open_writes();
+  void check_proposed_writes();
   void catch_up(Fn<void()> then);
   void count_applied_later();
   void count_applied(std::uint64_t sent);
@@ -111,7 +111,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::shared_ptr<StoreReads> store_reads_ = {};
   std::shared_ptr<const std::size_t> forwarded_bytes_ = {};
   std::shared_ptr<Expirer> expirer_ = {};
-  OpenWrites open_writes_ = {};
+  ProposedWrites proposed_writes_ = {};
   LargeAnswers large_answers_ = {};
   Instant next_announcement_ = {};
   std::uint64_t expiries_ = 0;  ///< that reads needed

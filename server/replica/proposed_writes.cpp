@@ -1,4 +1,4 @@
-#include "server/replica/open_writes.hpp"
+#include "server/replica/proposed_writes.hpp"
 
 #include <utility>
 
@@ -26,11 +26,11 @@ Result<kv::Reply> reply_of(Result<Applied> applied) {
 
 }  // namespace
 
-void OpenWrites::Batch::answer(std::size_t which, Result<kv::Reply> reply) {
+void ProposedWrites::Batch::answer(std::size_t which, Result<kv::Reply> reply) {
   if (ReplyDone once = std::exchange(done[which], {})) once(std::move(reply));
 }
 
-void OpenWrites::add(std::vector<Write> writes, std::vector<Future<Applied>> futures) {
+void ProposedWrites::add(std::vector<Write> writes, std::vector<Future<Applied>> futures) {
   const auto batch = std::make_shared<Batch>();
   batch->done.reserve(writes.size());
   for (std::size_t which = 0; which < writes.size(); ++which) {
@@ -45,7 +45,7 @@ void OpenWrites::add(std::vector<Write> writes, std::vector<Future<Applied>> fut
   batches_.push_back(batch);
 }
 
-void OpenWrites::check(Instant now, const Status& status) {
+void ProposedWrites::check(Instant now, const Status& status) {
   const bool waits = status.role == Role::leader && status.commit_index < status.last_log.index;
   if (commit_index_ != status.commit_index || !waits) {
     commit_index_ = status.commit_index;
@@ -73,6 +73,6 @@ void OpenWrites::check(Instant now, const Status& status) {
   }
 }
 
-Error OpenWrites::refusal() { return proa::refusal(Errc::peer_unreachable, kWhy); }
+Error ProposedWrites::refusal() { return proa::refusal(Errc::peer_unreachable, kWhy); }
 
 }  // namespace proa::server

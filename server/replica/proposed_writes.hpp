@@ -15,7 +15,7 @@ namespace proa::server {
 /// The writes that Raft has not answered yet. Raft has no time limit for a leader's commands while
 /// a majority answers its heartbeats. If no majority stores them, their connections would stay
 /// until there is no room for others. Threads: the loop.
-class OpenWrites {
+class ProposedWrites {
  public:
   /// Each write gets the result of its future, unless check() ends it first.
   void add(std::vector<Write> writes, std::vector<Future<Applied>> futures);

@@ -1,4 +1,4 @@
-#include "server/replica/open_writes.hpp"
+#include "server/replica/proposed_writes.hpp"
 
 #include <gtest/gtest.h>
 
@@ -7,8 +7,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct OpenWritesTest : ::testing::Test {
-  ~OpenWritesTest() override { commit_all(); }
+struct ProposedWritesTest : ::testing::Test {
+  ~ProposedWritesTest() override { commit_all(); }
 
   void write(std::size_t count, std::size_t bytes = 1) {
     std::vector<Write> batch;
@@ -37,13 +37,13 @@ struct OpenWritesTest : ::testing::Test {
   }
 
   std::vector<Result<kv::Reply>> answers;
-  OpenWrites writes;
+  ProposedWrites writes;
   Status status{.role = Role::leader};
   Instant now = {};
   std::deque<Promise<Applied>> promises;
 };
 
-TEST_F(OpenWritesTest, EndOnceAfterTenSecondsWithoutACommit) {
+TEST_F(ProposedWritesTest, EndOnceAfterTenSecondsWithoutACommit) {
   write(2);
   write(1);
   commit_one();
@@ -64,7 +64,7 @@ TEST_F(OpenWritesTest, EndOnceAfterTenSecondsWithoutACommit) {
   EXPECT_FALSE(writes.is_stalled());
 }
 
-TEST_F(OpenWritesTest, WaitWhileEarlierOnesAreCommitted) {
+TEST_F(ProposedWritesTest, WaitWhileEarlierOnesAreCommitted) {
   write(10);
   for (std::size_t answered = 0; answered < 10; ++answered) {
     pass(9s);
@@ -73,7 +73,7 @@ TEST_F(OpenWritesTest, WaitWhileEarlierOnesAreCommitted) {
   }
 }
 
-TEST_F(OpenWritesTest, WaitLongerIfTheyAreLarge) {
+TEST_F(ProposedWritesTest, WaitLongerIfTheyAreLarge) {
   write(2, 4'000'000);
   pass(18s);
   EXPECT_TRUE(answers.empty());
@@ -81,14 +81,14 @@ TEST_F(OpenWritesTest, WaitLongerIfTheyAreLarge) {
   EXPECT_EQ(answers.size(), 2U);
 }
 
-TEST_F(OpenWritesTest, WaitForTheStateMachine) {
+TEST_F(ProposedWritesTest, WaitForTheStateMachine) {
   write(1);
   status.commit_index = status.last_log.index;
   pass(60s);
   EXPECT_TRUE(answers.empty());
 }
 
-TEST_F(OpenWritesTest, AreLeftToTheLimitsOfRaftOnAFollower) {
+TEST_F(ProposedWritesTest, AreLeftToTheLimitsOfRaftOnAFollower) {
   write(1);
   pass(12s);
   ASSERT_TRUE(writes.is_stalled());
