@@ -1,12 +1,17 @@
 #!/usr/bin/env python3
 """The bars, tables and plots that run.py makes of its figures."""
 
+import contextlib
+import io
 import itertools
 import pathlib
+import subprocess
 import sys
 import unittest
+import unittest.mock
 import xml.dom.minidom
 
+import addresses
 import beside_etcd
 import loads
 import long_log
@@ -174,6 +179,29 @@ class Turns(unittest.TestCase):
         rows = turns.take_turns({"a": clock, "b": clock}, 4, seed=1)
         runs = sorted((row["at"], turn) for name in "ab" for turn, row in enumerate(rows[name]))
         self.assertEqual([turn for _, turn in runs], [0, 0, 1, 1, 2, 2, 3, 3])
+
+    def test_the_processes_of_a_program_have_equal_addresses_unless_it_is_named(self) -> None:
+        two_starts = program("[{'maps': [__import__('subprocess').getoutput('head -1 /proc/self/maps')"
+                             " for _ in 'ab']}]")
+        rows = turns.take_turns({"a": two_starts, "b": two_starts}, 1, seed=1, at_random_addresses={"b"})
+        equal, random = (len(set(rows[name][0]["maps"])) for name in "ab")
+        self.assertEqual(random, len({subprocess.getoutput("head -1 /proc/self/maps") for _ in "ab"}))
+        self.assertEqual(equal, 1 if addresses.can_be_equal() else random)
+
+    def test_a_program_runs_at_random_addresses_after_a_warning_if_setarch_fails(self) -> None:
+        self.addCleanup(addresses.can_be_equal.cache_clear)
+        for setarch in (("no-such-program",), ("sh", "-c", "echo no-such-permission >&2; false")):
+            addresses.can_be_equal.cache_clear()
+            with (unittest.mock.patch.object(addresses, "WITHOUT_RANDOM_ADDRESSES", setarch),
+                  contextlib.redirect_stderr(io.StringIO()) as printed):
+                self.assertEqual(addresses.equal(["a"]) + addresses.equal(["b"]), ["a", "b"])
+            self.assertEqual(printed.getvalue().count("no-such-"), 1)
+
+    def test_the_row_with_random_addresses_needs_one_with_equal_addresses(self) -> None:
+        for name, can_be_equal, rows in (("Proa, loop", True, {"Proa, loop, random addresses": ["a"]}),
+                                         ("Proa, loop", False, {}), ("Proa, thread", True, {})):
+            with unittest.mock.patch.object(addresses, "can_be_equal", return_value=can_be_equal):
+                self.assertEqual(writes.at_random_addresses({name: ["a"]}), rows)
 
     def test_a_failure_names_the_program(self) -> None:
         for failing, text in ((program("[{}]", 3), "b ended before its last turn, with status 3"),

@@ -10,8 +10,10 @@ import random
 import select
 import statistics
 import subprocess
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from typing import Any
+
+import addresses
 
 Row = dict[str, Any]  # what a program measured with one number of clients
 WAIT_SECONDS = 600
@@ -39,14 +41,16 @@ def read_row(name: str, process: subprocess.Popen[bytes]) -> Row:
     return row | {"stolen_ticks": after[0] - before[0], "ticks": after[1] - before[1]}
 
 
-def take_turns(commands: Mapping[str, Sequence[str]], turns: int, seed: int) -> dict[str, list[Row]]:
+def take_turns(commands: Mapping[str, Sequence[str]], turns: int, seed: int,
+               at_random_addresses: Container[str] = ()) -> dict[str, list[Row]]:
     """One program has load at a time, in another order in each turn."""
     order = random.Random(seed)
     with contextlib.ExitStack() as running:
         processes, rows = {}, {}
         for name, command in commands.items():
+            words = command if name in at_random_addresses else addresses.equal(command)
             process = processes[name] = running.enter_context(
-                subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
+                subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
             running.callback(process.kill)
             rows[name] = [read_row(name, process)]
         for _ in range(turns - 1):

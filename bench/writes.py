@@ -9,6 +9,7 @@ import subprocess
 import sys
 from collections.abc import Callable, Sequence
 
+import addresses
 from tables import Bar, table
 from turns import Row, summary, take_turns
 
@@ -47,7 +48,7 @@ class Start:
     floor: dict[int, Row]
     probes: dict[str, Row]
     programs: dict[str, dict[int, Row]]
-    variants: dict[str, dict[int, Row]] = dataclasses.field(default_factory=dict)  # of the bare write path
+    variants: dict[str, dict[int, Row]] = dataclasses.field(default_factory=dict)  # for machine.py
 
 
 def proa(binaries: pathlib.Path, kind: str) -> list[str]:
@@ -105,9 +106,17 @@ def knows_turns(program: str) -> bool:
     return "-turns" in shown.stdout + shown.stderr
 
 
+def at_random_addresses(programs: dict[str, list[str]]) -> dict[str, list[str]]:
+    """Empty if there is no program at equal addresses to compare it with."""
+    name = "Proa, loop"
+    is_comparable = name in programs and addresses.can_be_equal()
+    return {f"{name}, random addresses": programs[name]} if is_comparable else {}
+
+
 def one_start(binaries: pathlib.Path, folder: pathlib.Path, load: Load, programs: dict[str, list[str]],
               variants: dict[str, list[str]], number: int) -> Start:
-    """With each number of clients, the first turns are the warm-up."""
+    """With each number of clients, the first turns are the warm-up. `variants` are options of the bare
+    write path. With them Proa also runs at random addresses."""
     _, probes = bare_write_path(binaries, folder, load, "--rounds", "0", "--probes", "300")
     take_part = all(knows_turns(command[0]) for command in programs.values())
     seconds = load.seconds / math.ceil(load.seconds / TURN_SECONDS)
@@ -116,16 +125,17 @@ def one_start(binaries: pathlib.Path, folder: pathlib.Path, load: Load, programs
     turns = Load([clients for clients in load.clients for _ in range(each)], seconds, warm_up=seconds / 10)
     commands = {name: [*bare(binaries, folder, turns), "--turns", "yes", *words]
                 for name, words in {BARE: [], **variants}.items()}
+    further = at_random_addresses(programs) if variants and take_part else {}
     commands |= {name: [*command, "--data", str(folder / str(place)), "--turns", *turns.words()]
-                 for place, (name, command) in enumerate(programs.items()) if take_part}
+                 for place, (name, command) in enumerate((programs | further).items()) if take_part}
     measured = {name: {clients: summary(rows[place * each + warm_up:(place + 1) * each])
                        for place, clients in enumerate(load.clients)}
-                for name, rows in take_turns(commands, len(turns.clients), seed=number).items()}
+                for name, rows in take_turns(commands, len(turns.clients), number, further).items()}
     if not take_part:
         for name in programs if number % 2 else reversed(programs):
             measured[name] = run_load(programs[name], folder / str(len(measured)), load)
     return Start(measured[BARE], probes, {name: measured[name] for name in programs},
-                 {name: measured[name] for name in variants})
+                 {name: measured[name] for name in variants | further})
 
 
 def median(starts: Sequence[Start], figure: Callable[[Start], float]) -> float:
