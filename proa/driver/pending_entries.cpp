@@ -5,17 +5,24 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
+#include "proa/base/detail/prefetch.hpp"
 
 namespace proa::driver {
+namespace {
+
+constexpr std::size_t kReservedCallersMax = 1024;
+
+}  // namespace
 
 void PendingEntries::add(LogIndex index, Term term, Waiter waiter) {
   if (!waits(waiter)) return;
   PROA_ASSERT(takes(index));
+  prefetch_later_element(open_);
   open_.push_back({.index = index, .term = term, .waiter = std::move(waiter)});
 }
 
 PendingEntries::Position PendingEntries::find(LogIndex first) const {
-  return std::ranges::lower_bound(open_, first, {}, &Open::index);
+  return std::ranges::lower_bound(oldest(), open_.end(), first, {}, &Open::index);
 }
 
 std::vector<bool> PendingEntries::waiting_in(IndexRange range) const {
@@ -30,19 +37,36 @@ std::vector<bool> PendingEntries::waiting_in(IndexRange range) const {
 }
 
 std::vector<PendingEntries::Open> PendingEntries::take_up_to(LogIndex last) {
-  return take(open_.begin(), find(next(last)));
+  const Position until = find(next(last));
+  if (until == oldest()) return {};
+  if (until == open_.end() && taken_ == 0) {
+    std::vector<Open> all = std::exchange(open_, {});
+    open_.reserve(std::min(all.size(), kReservedCallersMax));  // callers often call again
+    return all;
+  }
+  std::vector<Open> taken = move_out(oldest(), until);
+  taken_ += taken.size();
+  if (size() <= taken_) erase_taken();
+  return taken;
 }
 
 std::vector<PendingEntries::Open> PendingEntries::take_from(LogIndex first) {
-  return take(find(first), open_.end());
+  const Position from = find(first);
+  std::vector<Open> taken = move_out(from, open_.end());
+  open_.erase(from, open_.end());
+  erase_taken();
+  return taken;
 }
 
-std::vector<PendingEntries::Open> PendingEntries::take(Position from, Position until) {
+std::vector<PendingEntries::Open> PendingEntries::move_out(Position from, Position until) {
   const auto first = open_.begin() + (from - open_.cbegin());
-  const auto end = open_.begin() + (until - open_.cbegin());
-  std::vector<Open> taken(std::move_iterator{first}, std::move_iterator{end});
-  open_.erase(from, until);
-  return taken;
+  return {std::move_iterator{first}, std::move_iterator{first + (until - from)}};
+}
+
+void PendingEntries::erase_taken() {
+  open_.erase(open_.begin(), oldest());
+  taken_ = 0;
+  if (open_.empty() && open_.capacity() > kReservedCallersMax) open_.shrink_to_fit();
 }
 
 }  // namespace proa::driver

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <deque>
+#include <cstddef>
 #include <vector>
 
 #include "proa/driver/proposal.hpp"
@@ -20,7 +20,7 @@ class PendingEntries {
   bool takes(LogIndex index) const { return empty() || open_.back().index < index; }
   void add(LogIndex index, Term term, Waiter waiter);
   bool empty() const { return open_.empty(); }
-  std::size_t size() const { return open_.size(); }
+  std::size_t size() const { return open_.size() - taken_; }
   /// Which entries of the range have a caller. Empty: none.
   std::vector<bool> waiting_in(IndexRange range) const;
 
@@ -30,11 +30,15 @@ class PendingEntries {
   std::vector<Open> take_from(LogIndex first);
 
  private:
-  using Position = std::deque<Open>::const_iterator;
+  using Position = std::vector<Open>::const_iterator;
+  Position oldest() const { return open_.begin() + static_cast<std::ptrdiff_t>(taken_); }
   Position find(LogIndex first) const;  ///< the first caller from this index on
-  std::vector<Open> take(Position from, Position until);
+  std::vector<Open> move_out(Position from, Position until);
+  void erase_taken();
 
-  std::deque<Open> open_;  ///< by ascending index
+  /// By ascending index. No deque, so that the callers of a whole round are taken without a copy.
+  std::vector<Open> open_;
+  std::size_t taken_ = 0;  ///< moved-out callers at the front of open_; 0 if none is left
 };
 
 }  // namespace proa::driver

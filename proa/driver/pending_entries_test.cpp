@@ -71,6 +71,37 @@ TEST_F(Entries, ReturnsTheCallersFromAnIndexOn) {
   EXPECT_EQ(complete(entries.take_up_to({5})), "3 4 5 ");
 }
 
+TEST_F(Entries, ForgetsTheOldestCallersWhileLaterOnesWait) {
+  for (std::uint64_t index = 1; index <= 8; ++index)
+    add(index);
+  EXPECT_EQ(complete(entries.take_up_to({2})), "1 2 ");
+  EXPECT_EQ(entries.size(), 6U);
+  EXPECT_EQ(entries.waiting_in({.first = {2}, .last = {3}}), (std::vector<bool>{false, true}));
+  EXPECT_EQ(complete(entries.take_up_to({2})), "");
+  EXPECT_EQ(complete(entries.take_up_to({5})), "3 4 5 ");
+  add(9);
+  EXPECT_EQ(complete(entries.take_up_to({6})), "6 ");
+  EXPECT_EQ(complete(entries.take_up_to({9})), "7 8 9 ");
+  EXPECT_TRUE(entries.empty());
+}
+
+TEST_F(Entries, KeepsTheCallersBetweenThoseThatWereTaken) {
+  for (std::uint64_t index = 1; index <= 8; ++index)
+    add(index);
+  EXPECT_EQ(complete(entries.take_up_to({1})), "1 ");
+  EXPECT_EQ(complete(entries.take_from({7})), "7 8 ");
+  EXPECT_EQ(complete(entries.take_up_to({9})), "2 3 4 5 6 ");
+}
+
+TEST_F(Entries, TakesAnyIndexOnceAllCallersAreGone) {
+  for (const std::uint64_t index : {3U, 4U, 5U})
+    add(index);
+  EXPECT_EQ(complete(entries.take_up_to({3})), "3 ");
+  EXPECT_EQ(complete(entries.take_from({1})), "4 5 ");
+  EXPECT_TRUE(entries.empty());
+  EXPECT_TRUE(entries.takes({2}));
+}
+
 TEST_F(Entries, ReturnsManyCallersInOrder) {
   std::string expected;
   for (std::uint64_t index = 60; index < 360; ++index) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
+#include "proa/base/detail/prefetch.hpp"
 #include "proa/driver/errors.hpp"
 #include "proa/driver/log.hpp"
 #include "proa/wire/entry_codec.hpp"
@@ -105,12 +106,9 @@ Proposal* Proposer::submitted(core::ProposalId id) {
 EntryView Proposer::encode(const core::OwnEntries& own) {
   const WallTime appended_at = parts_.runtime->wall_clock();
   const std::size_t first = encoded_.size();
-  encoded_.resize(first + own.count,
-                  {.term = own.term, .kind = own.kind, .appended_at = appended_at});
-  const std::span<NewEntry> entries = std::span{encoded_}.subspan(first);
   for (std::uint32_t position = 0; position < own.count; ++position) {
-    NewEntry& entry = entries[position];
-    entry.index = own.first + position;
+    prefetch_later_element(encoded_);
+    NewEntry& entry = encoded_.emplace_back(own.first + position, own.term, own.kind, appended_at);
     const core::ProposalId id{own.first_proposal.value + position};
     if (Proposal* proposal = submitted(id)) {
       appended_bytes_ += proposal->bytes();
@@ -124,7 +122,7 @@ EntryView Proposer::encode(const core::OwnEntries& own) {
     if (own.cluster != ClusterId{}) entry.data = wire::encode_cluster(own.cluster);
     around_.callers.entries().add(entry.index, entry.term, around_.callers.take_entry_waiter(id));
   }
-  return EntryView{wire::encode_block(entries)};
+  return EntryView{wire::encode_block(std::span{encoded_}.subspan(first))};
 }
 
 void Proposer::await(const core::OwnEntries& own, LogIndex index, Waiter waiter) {

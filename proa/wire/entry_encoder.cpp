@@ -2,6 +2,7 @@
 #include <cstring>
 
 #include "proa/base/detail/byte_order.hpp"
+#include "proa/base/detail/prefetch.hpp"
 #include "proa/wire/buffer_writer.hpp"
 #include "proa/wire/entry_codec.hpp"
 #include "proa/wire/entry_layout.hpp"
@@ -108,7 +109,9 @@ std::shared_ptr<const EntryBlock> encode_block(std::span<const NewEntry> entries
   block->entries.reserve(entries.size());
   for (const NewEntry& entry : entries) {
     if (!opening.is_for(entry.appended_at)) opening = Opening{entry.appended_at};
-    block->entries.push_back(write_entry(out, entry, opening));
+    prefetch_later_element(block->entries);
+    const Entry& written = block->entries.emplace_back(write_entry(out, entry, opening));
+    prefetch_later_bytes({out.at(), buffer.get() + bytes}, written.head.size());
   }
   PROA_ASSERT(out.at() == buffer.get() + bytes);
   const ByteView written{buffer.get(), bytes};
