@@ -5,6 +5,7 @@ import contextlib
 import io
 import itertools
 import pathlib
+import runpy
 import subprocess
 import sys
 import unittest
@@ -19,6 +20,7 @@ import machine
 import memory
 import peak_memory
 import plot
+import rests
 import tables
 import turns
 import writes
@@ -107,6 +109,18 @@ class Report(unittest.TestCase):
                          ["| bare write path | 1.00 (1.00 to 1.00) |",
                           "| Proa, loop | 0.50 (0.40 to 0.70) |"])
 
+    def test_each_share_of_the_rests_has_the_bound_of_its_own_start(self) -> None:
+        def one(bound: float, proa: float, stolen: float) -> writes.Start:
+            return writes.Start({16: row(bound, 0) | {"stolen": 2 * stolen}}, {},
+                                {"Proa, loop": {16: row(proa, 0) | {"stolen": stolen}}})
+
+        lines = rests.rests_table({"a": [one(1000, 600, 0.04)], "b": [one(2000, 1500, 0)]}).splitlines()
+        head, _, bare, proa = (" ".join(line.split()) for line in lines)
+        self.assertEqual(head, "| Commits/s / bound | Clients | a | host took | b | host took |")
+        self.assertEqual(bare.split(" | ")[::3], ["| bare write path", "0.08"])
+        self.assertEqual(proa,
+                         "| Proa, loop | 16 | 0.60 (0.60 to 0.60) | 0.04 | 0.75 (0.75 to 0.75) | 0.00 |")
+
     def test_the_table_of_the_peer_needs_the_peer(self) -> None:
         (lines,) = machine.peer_table([start(proa, 100) for proa in (900, 100, 500, 400, 700)])
         self.assertEqual(" ".join(lines.splitlines()[2].split()), "| Proa, loop | 5.00 (4.00 to 7.00) |")
@@ -125,10 +139,10 @@ class Report(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "figures of c"):
             tables.with_figures(page, "c", "new")
 
-    def test_the_manual_has_a_table_in_each_place_for_figures(self) -> None:
+    def test_the_manual_has_a_table_for_each_part(self) -> None:
         page = (pathlib.Path(__file__).parent.parent / "docs/performance.md").read_text(encoding="utf-8")
         _, *places = page.split("<!-- figures of ")
-        self.assertTrue(places)
+        self.assertCountEqual([place.split()[0] for place in places], runpy.run_module("run")["PARTS"])
         for place in places:
             self.assertIn("\n|", place.partition("<!-- end of figures -->")[0],
                           f"make bench ARGS='--only {place.split()[0]} --docs' writes it")
@@ -179,6 +193,12 @@ class Turns(unittest.TestCase):
         rows = turns.take_turns({"a": clock, "b": clock}, 4, seed=1)
         runs = sorted((row["at"], turn) for name in "ab" for turn, row in enumerate(rows[name]))
         self.assertEqual([turn for _, turn in runs], [0, 0, 1, 1, 2, 2, 3, 3])
+
+    def test_a_rest_comes_before_each_later_turn(self) -> None:
+        three_turns = program("[{}] * 3")
+        with unittest.mock.patch.object(turns, "time") as clock:
+            turns.take_turns({"a": three_turns, "b": three_turns}, 3, seed=1, rest_seconds=7)
+        self.assertEqual(clock.sleep.call_args_list, [unittest.mock.call(7)] * 4)
 
     def test_the_processes_of_a_program_have_equal_addresses_unless_it_is_named(self) -> None:
         two_starts = program("[{'maps': [__import__('subprocess').getoutput('head -1 /proc/self/maps')"

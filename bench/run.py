@@ -5,13 +5,14 @@
                  [--starts 11] [--seconds 2] [--clients 1 16 256 1024] [--proposers loop thread]
                  [--against OTHER-BIN-FOLDER]
 
-Prints tables and the project's bars, met or missed. The parts are writes, machine, peak, core, tenfold,
-loads, callers, tail, server, commands, setups, distance, disks, batches, pipeline, etcd, pauses, bursts,
-start, restart, memory, restores, catchup, transfer and failover.
-Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute.
+Prints tables and the project's bars, met or missed. The parts are writes, machine, rests, peak, core,
+tenfold, loads, callers, tail, server, commands, setups, distance, disks, batches, pipeline, etcd, pauses,
+bursts, start, restart, memory, restores, catchup, transfer and failover.
+Programs that are compared run in turn, so that other load affects all of them. --quick takes about a minute;
+it runs the parts that have bars, unless --only names others or `all`.
 --docs also writes tables, bars and plots to docs/. --minutes is for memory. The second line of options is for
-writes, machine and peak; --against also measures the programs of another build, for writes, commands, setups,
-distance, disks, batches and catchup.
+writes, machine and peak; rests takes the first two. --against also measures the programs of another build,
+for writes, commands, setups, distance, disks, batches and catchup.
 The exit status is 1 only if a command failed.
 """
 
@@ -44,6 +45,7 @@ import plot
 import redis_benchmark
 import restart
 import restores
+import rests
 import slow_disks
 import tables
 import tail
@@ -54,6 +56,7 @@ import writes
 DOCS = pathlib.Path(__file__).resolve().parents[1] / "docs"
 KINDS = ("loop", "thread")
 COMPACT_BYTES = 200_000_000  # of log between two snapshots
+QUICK_COMPACT_BYTES = 60_000_000
 NO_SLOW_DISKS = "Slow disks are skipped: slow_sync.so is missing; build the target slow_sync."
 
 
@@ -77,7 +80,8 @@ def starts_of(arguments):
         return arguments.measured
     load = writes.Load(arguments.clients, arguments.seconds, warm_up=0 if arguments.quick else 0.5)
     programs = writes.programs_of(arguments.binaries, arguments.proposers, arguments.against,
-                                  compact_bytes=60_000_000 if arguments.quick else COMPACT_BYTES)
+                                  compact_bytes=QUICK_COMPACT_BYTES if arguments.quick else COMPACT_BYTES)
+    programs |= writes.peers_of(arguments.binaries)
     variants = machine.VARIANTS if "machine" in arguments.only else {}
     for number in range(1, arguments.starts + 1):
         with folder_for(arguments, f"writes, start {number} of {arguments.starts}") as folder:
@@ -107,6 +111,19 @@ def measure_machine(arguments):
     return ["The median of the starts, and the range of their middle half:",
             *(machine.ratio_table(starts, *ratio) for ratio in machine.RATIOS), machine.stolen_table(starts),
             *machine.peer_table(starts)], []
+
+
+def measure_rests(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
+    by_name = rests.loads(arguments.seconds, warm_up=0 if arguments.quick else 0.5)
+    programs = writes.programs_of(arguments.binaries, ["loop"], None,
+                                  compact_bytes=QUICK_COMPACT_BYTES if arguments.quick else COMPACT_BYTES)
+    starts: dict[str, list[writes.Start]] = {name: [] for name in by_name}
+    for number in range(1, arguments.starts + 1):
+        for name, load in sorted(by_name.items(), reverse=number % 2 == 0):
+            with folder_for(arguments, f"writes {name}, start {number} of {arguments.starts}") as folder:
+                starts[name].append(writes.one_start(arguments.binaries, folder, load, programs, {}, number))
+    return [f"The median of {arguments.starts} starts, and the range of their middle half:",
+            rests.rests_table(starts)], []
 
 
 def measure_peak(arguments: argparse.Namespace) -> tuple[list[str], list[tables.Bar]]:
@@ -317,22 +334,24 @@ def measure_failover(arguments):
     return [], [failover.failover_bar(seconds)]
 
 
-PARTS = {"writes": measure_writes, "machine": measure_machine, "peak": measure_peak, "core": measure_core,
-         "tenfold": measure_tenfold, "loads": measure_loads, "callers": measure_callers,
-         "tail": measure_tail, "server": measure_server,
+PARTS = {"writes": measure_writes, "machine": measure_machine, "rests": measure_rests,
+         "peak": measure_peak, "core": measure_core, "tenfold": measure_tenfold, "loads": measure_loads,
+         "callers": measure_callers, "tail": measure_tail, "server": measure_server,
          "commands": measure_commands, "setups": measure_setups, "distance": measure_distance,
          "disks": measure_disks, "batches": measure_batches, "pipeline": measure_pipeline,
          "etcd": measure_etcd, "pauses": measure_pauses, "bursts": measure_bursts, "start": measure_start,
          "restart": measure_restart, "memory": measure_memory, "restores": measure_restores,
          "catchup": measure_catch_up, "transfer": measure_transfer, "failover": measure_failover}
+PARTS_WITH_BARS = ("writes", "peak", "core", "loads", "tail", "server", "etcd", "start", "memory", "restores",
+                   "transfer", "failover")
 
 
 def parse_arguments():
     parser = argparse.ArgumentParser()
     parser.add_argument("binaries", type=pathlib.Path)
-    parser.add_argument("--quick", action="store_true", help="everything in about a minute")
-    parser.add_argument("--only", nargs="+", choices=PARTS, default=list(PARTS), metavar="PART",
-                        help=f"any of: {' '.join(PARTS)}")
+    parser.add_argument("--quick", action="store_true", help="the parts with bars, in about a minute")
+    parser.add_argument("--only", nargs="+", choices=[*PARTS, "all"], metavar="PART",
+                        help=f"all, or any of: {' '.join(PARTS)}")
     parser.add_argument("--data", default=".", help="a folder on the disk to measure")
     parser.add_argument("--docs", action="store_true", help="write the figures to docs/performance.md")
     parser.add_argument("--minutes", type=int, default=10, help="of the part memory")
@@ -347,6 +366,9 @@ def parse_arguments():
         parser.error("--docs needs a full run, without --quick and --against")
     if not pathlib.Path(arguments.data).is_dir():
         parser.error(f"--data {arguments.data} is no folder; create it on the disk to measure")
+    arguments.only = arguments.only or (PARTS_WITH_BARS if arguments.quick else list(PARTS))
+    if "all" in arguments.only:
+        arguments.only = list(PARTS)
     arguments.starts = arguments.starts or (1 if arguments.quick else 11)
     arguments.seconds = arguments.seconds or (0.1 if arguments.quick else 2)
     return arguments

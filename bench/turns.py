@@ -10,6 +10,7 @@ import random
 import select
 import statistics
 import subprocess
+import time
 from collections.abc import Container, Mapping, Sequence
 from typing import Any
 
@@ -42,8 +43,8 @@ def read_row(name: str, process: subprocess.Popen[bytes]) -> Row:
 
 
 def take_turns(commands: Mapping[str, Sequence[str]], turns: int, seed: int,
-               at_random_addresses: Container[str] = ()) -> dict[str, list[Row]]:
-    """One program has load at a time, in another order in each turn."""
+               at_random_addresses: Container[str] = (), rest_seconds: float = 0) -> dict[str, list[Row]]:
+    """One program has load at a time, in another order in each turn. During a rest none has."""
     order = random.Random(seed)
     with contextlib.ExitStack() as running:
         processes, rows = {}, {}
@@ -56,6 +57,7 @@ def take_turns(commands: Mapping[str, Sequence[str]], turns: int, seed: int,
         for _ in range(turns - 1):
             for name, process in order.sample(list(processes.items()), len(processes)):
                 assert process.stdin is not None
+                time.sleep(rest_seconds)
                 with contextlib.suppress(BrokenPipeError):  # read_row reports the end
                     process.stdin.write(b"\n")
                 rows[name].append(read_row(name, process))
@@ -69,10 +71,10 @@ def take_turns(commands: Mapping[str, Sequence[str]], turns: int, seed: int,
 def quantile(rows: Sequence[Row], permille: int) -> float:
     """Of all commits of the turns. Each permille of a turn stands for a thousandth of its commits."""
     left = permille * sum(row["commits"] for row in rows)
-    for time, commits in sorted((time, row["commits"]) for row in rows for time in row["permilles_us"]):
+    for took, commits in sorted((took, row["commits"]) for row in rows for took in row["permilles_us"]):
         left -= commits
         if left < 0:
-            return float(time)
+            return float(took)
     raise ValueError("no write was acknowledged in any turn")
 
 

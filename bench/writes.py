@@ -35,6 +35,8 @@ class Load:
     clients: Sequence[int]
     seconds: float
     warm_up: float
+    turn_seconds: float = TURN_SECONDS  # at most
+    rest_seconds: float = 0  # without any load, between two turns
 
     def words(self) -> list[str]:
         return ["--clients", ",".join(map(str, self.clients)), "--seconds", str(self.seconds),
@@ -67,13 +69,13 @@ def peers_of(binaries: pathlib.Path) -> dict[str, list[str]]:
 
 def programs_of(binaries: pathlib.Path, kinds: Sequence[str],
                 against: pathlib.Path | None, compact_bytes: int) -> dict[str, list[str]]:
-    """The commands to compare, by the names that the table shows."""
+    """The commands of Proa, by the names that the table shows."""
     programs = {f"Proa, {kind}": proa(binaries, kind) for kind in kinds}
     programs |= {f"{name}, {COMPACTED}": [*command, "--compact-bytes", str(compact_bytes)]
                  for name, command in programs.items()}
     if against is not None:
         programs |= {f"other build, {kind}": proa(against, kind) for kind in kinds}
-    return programs | peers_of(binaries)
+    return programs
 
 
 def bare(binaries: pathlib.Path, folder: pathlib.Path, load: Load) -> list[str]:
@@ -119,7 +121,7 @@ def one_start(binaries: pathlib.Path, folder: pathlib.Path, load: Load, programs
     write path. With them Proa also runs at random addresses."""
     _, probes = bare_write_path(binaries, folder, load, "--rounds", "0", "--probes", "300")
     take_part = all(knows_turns(command[0]) for command in programs.values())
-    seconds = load.seconds / math.ceil(load.seconds / TURN_SECONDS)
+    seconds = load.seconds / math.ceil(load.seconds / load.turn_seconds)
     warm_up = round(load.warm_up / seconds)
     each = warm_up + round(load.seconds / seconds)
     turns = Load([clients for clients in load.clients for _ in range(each)], seconds, warm_up=seconds / 10)
@@ -130,7 +132,8 @@ def one_start(binaries: pathlib.Path, folder: pathlib.Path, load: Load, programs
                  for place, (name, command) in enumerate((programs | further).items()) if take_part}
     measured = {name: {clients: summary(rows[place * each + warm_up:(place + 1) * each])
                        for place, clients in enumerate(load.clients)}
-                for name, rows in take_turns(commands, len(turns.clients), number, further).items()}
+                for name, rows in take_turns(commands, len(turns.clients), number, further,
+                                             load.rest_seconds).items()}
     if not take_part:
         for name in programs if number % 2 else reversed(programs):
             measured[name] = run_load(programs[name], folder / str(len(measured)), load)
