@@ -5,9 +5,9 @@
 
 namespace proa::core {
 
-void Consensus::on(Instant, const Proposed& proposed) {
+void Consensus::on(Instant now, const Proposed& proposed) {
   PROA_ASSERT(proposed.count > 0);
-  const Leader* leader = leading();
+  Leader* leader = leading();
   if (leader == nullptr) return fail_proposal(proposed.first, proposed.count, not_leader());
   if (leader->transfer || !has_vote(self())) {  // see step_down_if_removed
     return fail_proposal(proposed.first, proposed.count, transfer_in_progress());
@@ -15,6 +15,7 @@ void Consensus::on(Instant, const Proposed& proposed) {
   if (leader->restoring) {
     return fail_proposal(proposed.first, proposed.count, restore_in_progress());
   }
+  hold_or_release(now, *leader, proposed);
   append_own({.count = proposed.count, .kind = proposed.kind, .first_proposal = proposed.first});
 }
 

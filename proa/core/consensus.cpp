@@ -96,6 +96,7 @@ Instant Consensus::deadline() const {
   for (const Progress& peer : leader->peers) {
     earliest = std::min({earliest, peer.heartbeat_at, peer.idle_append_at});
     if (peer.backoff_until) earliest = std::min(earliest, *peer.backoff_until);
+    if (peer.held_until) earliest = std::min(earliest, *peer.held_until);
   }
   if (leader->transfer) earliest = std::min(earliest, leader->transfer->deadline);
   return earliest;

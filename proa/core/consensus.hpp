@@ -49,6 +49,8 @@ class Consensus {
   void refresh(View& view) const;
   bool leads() const { return leading() != nullptr; }
   bool transfers() const { return leads() && leading()->transfer; }
+  /// A voter waits for entries that a majority has got first.
+  bool holds_entries() const;
   ClusterId cluster() const { return hard_state_.cluster; }  ///< 0: not known yet
   LogIndex commit_index() const { return commit_index_; }
   LogIndex durable_index() const {
@@ -190,6 +192,7 @@ class Consensus {
   Progress new_progress(Instant now, const Server& server);
   void check_peer_timers(Instant now, Leader& leader);
   void send_heartbeat(Instant now, Leader& leader, Progress& peer);
+  void hold_or_release(Instant now, Leader& leader, const Proposed& proposed);
   void send_entries(Leader& leader);
   bool has_entries_for(const Progress& peer) const;
   SendEntries next_append(Leader& leader, const Progress& peer) const;

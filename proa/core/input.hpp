@@ -83,6 +83,7 @@ struct Proposed {
   ProposalId first = {};
   std::uint32_t count = 1;
   EntryKind kind = EntryKind::command;
+  bool majority_first = false;  ///< voters beyond a majority may get them after kHoldMax
 };
 
 enum class ChangeKind : std::uint8_t { add_voter, add_nonvoter, demote_voter, remove_server };

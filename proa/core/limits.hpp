@@ -53,6 +53,12 @@ constexpr std::uint64_t kNoopsMax = 1 << 20;
 /// voters are asked if the round is unanswered after this time.
 constexpr Duration kQuickReadRound = std::chrono::milliseconds{2};
 
+/// A leader holds entries back from a voter for this time; see Proposed::majority_first.
+constexpr Duration kHoldMax = std::chrono::milliseconds{2};
+
+/// It holds none back for this time after a caller on that voter has waited for a commit.
+constexpr Duration kCallersExpected = std::chrono::seconds{1};
+
 /// A distant voter gets so many heartbeats for reads in a round trip. A transport must take 16.
 constexpr std::size_t kReadRoundsPerTrip = 8;
 

@@ -4,7 +4,8 @@ proa_library(driver
   HEADERS applier.hpp call_forwarder.hpp calls.hpp command_forwarder.hpp command_queue.hpp deadline_timer.hpp
           driver.hpp errors.hpp follower_order.hpp fsm_call.hpp fsm_restore.hpp fsm_snapshot.hpp hard_state.hpp
           header_check.hpp inbox.hpp lane_task.hpp leader_link.hpp load_metrics.hpp log.hpp log_cache.hpp
-          log_writer.hpp open_requests.hpp open_snapshot.hpp peer_link.hpp peer_links.hpp pending_callers.hpp
+          log_writer.hpp majority_first.hpp open_requests.hpp open_snapshot.hpp peer_link.hpp peer_links.hpp
+          pending_callers.hpp
           pending_entries.hpp probe.hpp proposal.hpp proposal_batcher.hpp proposer.hpp queries.hpp read_ahead.hpp
           read_entries.hpp read_load.hpp resource_use.hpp round_gathering.hpp round_pausing.hpp round_sizes.hpp
           round_splitting.hpp round_times.hpp slow_writes.hpp snapshot_installer.hpp snapshot_pause.hpp
@@ -22,7 +23,8 @@ proa_library(driver
           driver_installs_test.cpp driver_limits_test.cpp driver_restore_test.cpp driver_snapshots_test.cpp
           driver_slow_disk_test.cpp driver_test.cpp errors_test.cpp follower_order_test.cpp fsm_call_test.cpp
           fsm_restore_test.cpp fsm_snapshot_test.cpp hard_state_test.cpp header_check_test.cpp inbox_test.cpp
-          lane_task_test.cpp log_cache_test.cpp metrics_test.cpp open_snapshot_test.cpp peer_link_test.cpp
+          lane_task_test.cpp log_cache_test.cpp majority_first_test.cpp metrics_test.cpp open_snapshot_test.cpp
+          peer_link_test.cpp
           pending_callers_test.cpp pending_entries_test.cpp proposal_batcher_test.cpp queries_test.cpp
           read_ahead_test.cpp read_entries_test.cpp read_load_test.cpp round_gathering_test.cpp round_pausing_test.cpp
           round_splitting_test.cpp slow_writes_test.cpp snapshot_installer_test.cpp snapshot_pause_test.cpp

@@ -52,6 +52,7 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
                  .logs = parts_.logs,
                  .requests_max = parts_.config.inbox_requests_max,
                  .bytes_max = parts_.config.inbox_bytes_max,
+                 .majority_first = parts_.config.majority_first,
                  .sizes = parts_.round_sizes,
                  .metrics = parts_.config.metrics,
                  .logger = parts_.config.logger},
@@ -454,6 +455,7 @@ ResourceUse Driver::resource_use() const {
           .links = links_.size(),
           .requests_on_a_link = links_.most_unanswered(),
           .has_distant_rounds = proposer_.overlaps_rounds(),
+          .holds_entries = core_.holds_entries(),
           .parts_read_ahead = applier_.parts_read_ahead()};
 }
 

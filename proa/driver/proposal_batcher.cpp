@@ -88,7 +88,10 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
         round_time_ == Duration{} ? last_round_time_ : (round_time_ * 7 + last_round_time_) / 8;
     committed += round.commands;
     const Trials::Round measured = {.began = round.began, .commands = round.commands};
-    if (!splitting_.splits()) pausing_.on_committed(measured, now);  // split rounds rarely pause
+    if (!splitting_.splits()) {  // split rounds rarely pause or hold a voter
+      pausing_.on_committed(measured, now);
+      majority_first_.on_committed(measured, now);
+    }
     splitting_.on_committed(measured, {.of_round = round.bytes, .open = open_bytes}, now);
     uncommitted_.pop_front();
   }
@@ -102,6 +105,7 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
 void ProposalBatcher::on_lost_leadership() {
   uncommitted_.clear();
   splitting_ = RoundSplitting{sizes_.split_commands};
+  majority_first_ = MajorityFirst{sizes_};
   pausing_ = {};
   gathering_ = {};
   cancel_pause();

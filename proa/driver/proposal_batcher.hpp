@@ -5,6 +5,7 @@
 
 #include "proa/base/ids.hpp"
 #include "proa/base/time.hpp"
+#include "proa/driver/majority_first.hpp"
 #include "proa/driver/round_gathering.hpp"
 #include "proa/driver/round_pausing.hpp"
 #include "proa/driver/round_sizes.hpp"
@@ -53,6 +54,7 @@ class ProposalBatcher {
   void set_round_trip(Duration round_trip) { round_trip_ = round_trip; }
   void on_lost_leadership();
   bool splits() const { return splitting_.splits(); }
+  bool sends_to_majority_first(Instant now) const { return majority_first_.is_used(now); }
   /// An uncommitted round has begun by next_overlap().
   bool overlaps() const;
   std::size_t open() const { return uncommitted_.size(); }
@@ -74,6 +76,7 @@ class ProposalBatcher {
   std::deque<Round> uncommitted_;
   RoundSizes sizes_;
   RoundSplitting splitting_{sizes_.split_commands};
+  MajorityFirst majority_first_{sizes_};
   RoundPausing pausing_;
   RoundGathering gathering_;
   Duration round_time_ = {};  ///< moving average

@@ -81,6 +81,7 @@ void Proposer::report_waiting(std::size_t proposals) {
 /// One step for each run of proposals of one kind.
 void Proposer::step_proposals() {
   first_submitted_ = around_.callers.new_ids(submitted_.size());
+  const bool majority_first = parts_.majority_first && batcher_.sends_to_majority_first(taken_at_);
   std::size_t begin = 0;
   while (begin < submitted_.size()) {
     const EntryKind kind = submitted_[begin].kind;
@@ -91,7 +92,8 @@ void Proposer::step_proposals() {
                               metric_value(end - begin));
     around_.core.step(taken_at_, core::Proposed{.first = {first_submitted_.value + begin},
                                                 .count = static_cast<std::uint32_t>(end - begin),
-                                                .kind = kind});
+                                                .kind = kind,
+                                                .majority_first = majority_first});
     begin = end;
   }
 }

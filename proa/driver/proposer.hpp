@@ -22,6 +22,7 @@ struct ProposerParts {
   std::shared_ptr<LogStore> logs = {};
   std::size_t requests_max = 0;  ///< Config::inbox_requests_max
   std::size_t bytes_max = 0;     ///< Config::inbox_bytes_max
+  bool majority_first = false;   ///< Config::majority_first
   RoundSizes sizes = {};
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
   std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();

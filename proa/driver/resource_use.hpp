@@ -30,6 +30,7 @@ struct ResourceUse {
   std::size_t links = 0;
   std::size_t requests_on_a_link = 0;  ///< unanswered, on the link with most of them
   bool has_distant_rounds = false;     ///< ProposalBatcher::overlaps()
+  bool holds_entries = false;          ///< core::Consensus::holds_entries()
   // For the state machine.
   std::size_t parts_read_ahead = 0;
 };

@@ -106,6 +106,10 @@ struct Config : ReloadableConfig {
   /// not. It takes no proposals while 16 MiB are not synced here. After a crash its log may lack
   /// commands that it has answered, and that Fsm::durable_index covers.
   bool apply_before_sync = false;
+  /// Under a steady load a leader may send commands to a majority first, if it measures that this
+  /// commits more. The other voters get them after 2 ms, and sync several rounds at once. If the
+  /// leader fails meanwhile, fewer servers can win the election, which then takes longer.
+  bool majority_first = true;
 };
 
 /// Checks the rules of hashicorp/raft's ValidateConfig in the same order, then the other fields.

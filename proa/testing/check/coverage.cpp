@@ -123,6 +123,7 @@ const char* name_of(Sometimes condition) {
       "change based on an old one",
       "rounds overlapped",
       "rounds to distant servers overlapped",
+      "a majority got a round first",
   };
   static_assert(kNames.back() != nullptr, "one name for each");
   return at(kNames, condition);

@@ -142,10 +142,11 @@ enum class Sometimes : std::uint8_t {
   // The speed of a leader.
   rounds_overlapped,
   distant_rounds_overlapped,
+  majority_got_round_first,  ///< see Config::majority_first
   vote_refused_to_stranger [[deprecated]] = vote_refused_to_nonmember,
 };
 inline constexpr std::size_t kSometimes =
-    static_cast<std::size_t>(Sometimes::distant_rounds_overlapped) + 1;
+    static_cast<std::size_t>(Sometimes::majority_got_round_first) + 1;
 const char* name_of(Sometimes condition);
 
 inline constexpr std::size_t kTuples = kReceivers * kAsked * kAnswers * kActiveFaults;

@@ -412,6 +412,7 @@ void SimCluster::check_limits(std::size_t server, const driver::ResourceUse& hel
     invariants_->coverage().happened(held.has_distant_rounds ? Sometimes::distant_rounds_overlapped
                                                              : Sometimes::rounds_overlapped);
   }
+  if (held.holds_entries) invariants_->coverage().happened(Sometimes::majority_got_round_first);
   if (++machine.limit_checks % kChecksPerDiskCheck != 0) return;
   if (invariants_->shadow(server).corrupted) machine.limits.allow_more_snapshots();
   if (const auto beyond = machine.limits.check(kept_on(*machine.disk), basis)) {

@@ -29,7 +29,9 @@ class CoreProbe final : public driver::Probe {
             .round_bytes = 16 << 10,
             .large_write_bytes = 512,
             .undurable_bytes = 16 << 10,
-            .replay_part_bytes = 512};
+            .replay_part_bytes = 512,
+            .steady_gap = std::chrono::seconds{1},
+            .steady_period_rounds = 4};
   }
   void taken(const core::Effects&, const core::View& view) override {
     Invariants::CoreState state{
