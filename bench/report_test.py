@@ -223,6 +223,11 @@ class Turns(unittest.TestCase):
             with unittest.mock.patch.object(addresses, "can_be_equal", return_value=can_be_equal):
                 self.assertEqual(writes.at_random_addresses({name: ["a"]}), rows)
 
+    def test_the_row_to_all_repeats_the_command_of_the_loop_without_a_majority_first(self) -> None:
+        self.assertEqual(writes.to_all({"Proa, loop": ["a"], "Proa, thread": ["b"]}),
+                         {"Proa, loop, to all": ["a", "--to-all"]})
+        self.assertEqual(writes.to_all({"Proa, thread": ["b"]}), {})
+
     def test_a_failure_names_the_program(self) -> None:
         for failing, text in ((program("[{}]", 3), "b ended before its last turn, with status 3"),
                               (program("[{}, {}]", 1), "b failed after its last turn, with status 1"),

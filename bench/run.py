@@ -117,6 +117,7 @@ def measure_rests(arguments: argparse.Namespace) -> tuple[list[str], list[tables
     by_name = rests.loads(arguments.seconds, warm_up=0 if arguments.quick else 0.5)
     programs = writes.programs_of(arguments.binaries, ["loop"], None,
                                   compact_bytes=QUICK_COMPACT_BYTES if arguments.quick else COMPACT_BYTES)
+    programs = {name: [*command, writes.TO_ALL] for name, command in programs.items()}
     starts: dict[str, list[writes.Start]] = {name: [] for name in by_name}
     for number in range(1, arguments.starts + 1):
         for name, load in sorted(by_name.items(), reverse=number % 2 == 0):

@@ -20,6 +20,7 @@ BARE = "bare write path"
 TURN_SECONDS = 0.25
 SYNC = "sync of 256 B over zeros"
 COMPACTED = "compacted log"  # its segments were written over before
+TO_ALL = "--to-all"  # without Config::majority_first, so that each server syncs each round
 PEERS = {"hashicorp/raft": [], "hashicorp/raft, tuned": ["--tuned"]}
 PEER_RATIOS = {1: 1, 256: 6, 1024: 6}  # the least rate beside the faster peer, by clients
 PEER_CLIENTS = 256  # where memory and processor time have their bars
@@ -115,10 +116,15 @@ def at_random_addresses(programs: dict[str, list[str]]) -> dict[str, list[str]]:
     return {f"{name}, random addresses": programs[name]} if is_comparable else {}
 
 
+def to_all(programs: dict[str, list[str]]) -> dict[str, list[str]]:
+    name = "Proa, loop"
+    return {f"{name}, to all": [*programs[name], TO_ALL]} if name in programs else {}
+
+
 def one_start(binaries: pathlib.Path, folder: pathlib.Path, load: Load, programs: dict[str, list[str]],
               variants: dict[str, list[str]], number: int) -> Start:
     """With each number of clients, the first turns are the warm-up. `variants` are options of the bare
-    write path. With them Proa also runs at random addresses."""
+    write path. With them Proa also runs at random addresses, and without Config::majority_first."""
     _, probes = bare_write_path(binaries, folder, load, "--rounds", "0", "--probes", "300")
     take_part = all(knows_turns(command[0]) for command in programs.values())
     seconds = load.seconds / math.ceil(load.seconds / load.turn_seconds)
@@ -127,12 +133,13 @@ def one_start(binaries: pathlib.Path, folder: pathlib.Path, load: Load, programs
     turns = Load([clients for clients in load.clients for _ in range(each)], seconds, warm_up=seconds / 10)
     commands = {name: [*bare(binaries, folder, turns), "--turns", "yes", *words]
                 for name, words in {BARE: [], **variants}.items()}
-    further = at_random_addresses(programs) if variants and take_part else {}
+    at_random = at_random_addresses(programs)
+    further = at_random | to_all(programs) if variants and take_part else {}
     commands |= {name: [*command, "--data", str(folder / str(place)), "--turns", *turns.words()]
                  for place, (name, command) in enumerate((programs | further).items()) if take_part}
     measured = {name: {clients: summary(rows[place * each + warm_up:(place + 1) * each])
                        for place, clients in enumerate(load.clients)}
-                for name, rows in take_turns(commands, len(turns.clients), number, further,
+                for name, rows in take_turns(commands, len(turns.clients), number, at_random,
                                              load.rest_seconds).items()}
     if not take_part:
         for name in programs if number % 2 else reversed(programs):
@@ -203,9 +210,9 @@ def single_client_bars(starts: Sequence[Start]) -> list[Bar]:
         Bar("1 client: leader's context switches for a commit, without those of its syncs", 2,
             median(starts, lambda start: row(start)["leader_switches_per_commit"]
                    - per_sync * row(start)["leader_syncs_per_commit"]), at_most=True),
-        Bar("1 client: a follower's, without those of one sync", 1.2,
-            median(starts, lambda start: row(start)["follower_switches_per_commit"] - per_sync),
-            at_most=True)]
+        Bar("1 client: a follower's for a request, without those of one sync", 1.2,
+            median(starts, lambda start: row(start)["follower_switches_per_commit"]
+                   / row(start)["follower_requests_per_commit"] - per_sync), at_most=True)]
 
 
 def peer_rate(start: Start, clients: int = PEER_CLIENTS) -> float:

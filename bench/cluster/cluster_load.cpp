@@ -49,6 +49,7 @@ struct Arguments {
   bool without_metrics = false;
   bool takes_turns = false;
   bool leader_exits = false;
+  bool to_all = false;
 };
 
 int fail_with(const Error& error) {
@@ -141,6 +142,7 @@ json::object measure(RunningServer& leader, Meter& meter, StageTimes& stages,
       {"leader_code_kib", meter.after[0].code_kib},
       {"follower_peak_kib", std::max(meter.after[1].peak_kib, meter.after[2].peak_kib)},
       {"leader_syncs_per_commit", static_cast<double>(batches_after - batches_before) / commits},
+      {"follower_requests_per_commit", static_cast<double>(stages.count("follower")) / 2 / commits},
       {"stages_us", json::value_from(stages.take_medians())}};
 }
 
@@ -190,7 +192,8 @@ Result<void> run_leader(const Arguments& arguments) {
                          .metrics = arguments.without_metrics ? nullptr : stages,
                          .compact_bytes = arguments.compact_bytes,
                          .state_bytes = arguments.state_bytes,
-                         .on_io_context = arguments.on_io_context}));
+                         .on_io_context = arguments.on_io_context,
+                         .majority_first = !arguments.to_all}));
   PROA_TRY(wait_until_leading(*leader.raft));
   PROA_TRY(fill_log(leader, arguments));
   // Each acknowledged command needs an entry of its own after those that fill the log.
@@ -305,6 +308,7 @@ int main(int argc, char** argv) {
   app.add_flag("--without-metrics", arguments.without_metrics,
                "the leader has no metrics sink, so there are no stages_us");
   app.add_flag("--turns", arguments.takes_turns, "after each run, wait for a byte of input");
+  app.add_flag("--to-all", arguments.to_all, "without Config::majority_first");
   app.add_flag("--leader-exits", arguments.leader_exits,
                "the leader is not killed, so it can write the counts of a profile");
   CLI11_PARSE(app, argc, argv);

@@ -49,6 +49,7 @@ Result<RunningServer> start_server(const ServerOptions& options) {
     config.trailing_logs = kTrailingLogs;
   }
   config.forward_to_leader = options.forwards;
+  config.majority_first = options.majority_first;
   if (options.metrics) config.metrics = options.metrics;
 
   const auto io = options.on_io_context ? std::make_shared<IoThread>() : nullptr;

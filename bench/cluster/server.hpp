@@ -18,6 +18,7 @@ struct ServerOptions {
   std::size_t state_bytes = 0;                ///< of a snapshot; 0: snapshots stay in memory
   bool forwards = false;                      ///< Config::forward_to_leader
   bool on_io_context = false;                 ///< the loop is an io_context of this program
+  bool majority_first = true;                 ///< as in Config
 };
 
 class IoThread;

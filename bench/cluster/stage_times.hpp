@@ -19,6 +19,13 @@ class StageTimes final : public MetricsSink {
     if (name == metric::kSyncTime.name) return record("disk", value);
     if (name == metric::kWriteStage.name) record(labels.front().value, value);
   }
+  /// Since the last call of take_medians().
+  std::uint64_t count(const std::string& stage) {
+    return times_.with([&](auto& times) {
+      const auto found = times.find(stage);
+      return found == times.end() ? 0 : found->second.total();
+    });
+  }
   /// In microseconds, since the last call.
   std::map<std::string, double> take_medians() {
     std::map<std::string, double> medians;

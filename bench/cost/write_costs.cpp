@@ -1,6 +1,7 @@
 // Counts what a write costs: bytes written to the disk, calls of the system, allocations. A fixed
 // number of rounds on three durable servers in this process; none of the figures is a time. Prints
 // one line of JSON for each number of clients. costs_test.py compares them with stored ones.
+// Config::majority_first is off, since it would lower the figures by how fast the machine is.
 
 #include <CLI/CLI.hpp>
 #include <boost/json.hpp>
@@ -98,7 +99,8 @@ Result<json::object> measure(const Arguments& arguments, std::size_t clients) {
                                                    .servers = configuration,
                                                    .data = arguments.data + "/" + id,
                                                    .leads = i == 1,
-                                                   .forwards = arguments.at_follower}));
+                                                   .forwards = arguments.at_follower,
+                                                   .majority_first = false}));
       servers.push_back(std::move(server));
     }
     RunningServer& leader = servers.back();
