@@ -54,7 +54,7 @@ constexpr std::uint64_t kNoopsMax = 1 << 20;
 constexpr Duration kQuickReadRound = std::chrono::milliseconds{2};
 
 /// A leader holds entries back from a voter for this time; see Proposed::majority_first.
-constexpr Duration kHoldMax = std::chrono::milliseconds{2};
+constexpr Duration kHoldMax = std::chrono::milliseconds{4};
 
 /// It holds none back for this time after a caller on that voter has waited for a commit.
 constexpr Duration kCallersExpected = std::chrono::seconds{1};

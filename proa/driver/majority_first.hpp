@@ -1,6 +1,6 @@
 #pragma once
 
-#include <utility>
+#include <cstddef>
 
 #include "proa/base/time.hpp"
 #include "proa/driver/round_sizes.hpp"
@@ -15,15 +15,20 @@ namespace proa::driver {
 class MajorityFirst {
  public:
   static constexpr unsigned kPeriodsPerTrialMax = 256;
+  /// Larger rounds gain little, since their time follows their bytes. Joined, they would cost a
+  /// voter memory, and its sync would delay a round for long.
+  static constexpr std::size_t kRoundBytesMax = std::size_t{32} << 10;
 
   explicit MajorityFirst(const RoundSizes& sizes)
       : steady_gap_(sizes.steady_gap), period_rounds_(sizes.steady_period_rounds) {}
 
-  /// For a round that begins now.
+  /// For a round that begins now. It is probably as large as the last one.
   bool is_used(Instant now) const { return trials_.is_on() && now < steady_until_; }
 
-  void on_committed(const Trials::Round& round, Instant now) {
-    if (std::exchange(steady_until_, round.began + steady_gap_) <= round.began) return;
+  void on_committed(const Trials::Round& round, std::size_t bytes, Instant now) {
+    const bool was_steady = round.began < steady_until_;
+    steady_until_ = bytes <= kRoundBytesMax ? round.began + steady_gap_ : Instant{};
+    if (!was_steady) return;
     trials_.on_committed(round, now);
     if (trials_.rounds() >= period_rounds_) trials_.compare();
   }
@@ -31,7 +36,7 @@ class MajorityFirst {
  private:
   Duration steady_gap_;
   unsigned period_rounds_;
-  Trials trials_{{.periods_per_trial_max = kPeriodsPerTrialMax}};
+  Trials trials_{{.periods_per_trial_max = kPeriodsPerTrialMax, .stays_with_any_gain = true}};
   Instant steady_until_ = {};
 };
 

@@ -15,7 +15,7 @@ struct TrialsOfMajorityFirst : ::testing::Test {
   void round() {
     const Instant began = now;
     now = now + (technique.is_used(now) ? with : without);
-    technique.on_committed({.began = began, .commands = 16}, now);
+    technique.on_committed({.began = began, .commands = 16}, bytes, now);
   }
   /// A letter for each period: `m` if a majority gets its rounds first.
   std::string periods(std::size_t count) {
@@ -31,11 +31,14 @@ struct TrialsOfMajorityFirst : ::testing::Test {
   MajorityFirst technique{RoundSizes{}};
   Duration with = 300us;  ///< a round
   Duration without = 360us;
+  std::size_t bytes = MajorityFirst::kRoundBytesMax;  ///< of a round
   Instant now{1s};
 };
 
 TEST_F(TrialsOfMajorityFirst, KeepItWhileItCommitsMore) {
   EXPECT_EQ(periods(12), "-mm-mmmm-mmm");
+  with = 355us;
+  EXPECT_EQ(periods(4), "mmmm");
   with = 400us;
   EXPECT_EQ(periods(8), "m-m----m");
 }
@@ -56,6 +59,13 @@ TEST_F(TrialsOfMajorityFirst, LeaveOutTheFirstRoundAfterAnIdleTime) {
   EXPECT_FALSE(technique.is_used(now));
   round();
   EXPECT_TRUE(technique.is_used(now));
+}
+
+TEST_F(TrialsOfMajorityFirst, LeaveOutTheRoundAfterALargeOne) {
+  ASSERT_EQ(periods(5), "-mm-m");
+  ++bytes;
+  round();
+  EXPECT_FALSE(technique.is_used(now));
 }
 
 }  // namespace

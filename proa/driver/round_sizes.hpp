@@ -27,9 +27,9 @@ struct RoundSizes {
   /// which takes long beside the work for a few small entries. With larger parts or reads, glibc
   /// may return their memory to the system after each one.
   std::size_t replay_part_bytes = std::size_t{768} << 10;
-  /// A load is steady while each round begins within this time after the last one. Otherwise a
-  /// voter that is held would still sync once for each round.
-  Duration steady_gap = core::kHoldMax;
+  /// A load is steady while each round begins within this time after the last one. Otherwise a hold
+  /// would join too few rounds.
+  Duration steady_gap = core::kHoldMax / 2;
   /// MajorityFirst compares periods of so many steady rounds. With those of RoundPausing, both
   /// would have their trials at the same time.
   unsigned steady_period_rounds = 80;

@@ -19,6 +19,7 @@ constexpr unsigned kTrialBackoff = 4;
 
 Trials::Trials(Options options)
     : periods_per_trial_max_(options.periods_per_trial_max),
+      stays_with_any_gain_(options.stays_with_any_gain),
       is_on_(options.begins_on),
       on_is_better_(options.begins_on) {}
 
@@ -38,7 +39,9 @@ void Trials::compare() {
   PROA_ASSERT(rounds >= 2);
   const auto commands = static_cast<std::int64_t>(all.commands - longest.commands);
   (is_on_ ? with_ : without_) = (all.took - longest.took) / commands;
-  const bool on_is_better = with_ < without_ - without_ / kGainMin;
+  const Duration gain_min =
+      on_is_better_ && stays_with_any_gain_ ? Duration{} : without_ / kGainMin;
+  const bool on_is_better = with_ < without_ - gain_min;
   if (std::exchange(on_is_better_, on_is_better) != on_is_better) {
     periods_until_trial_ = periods_per_trial_ = 1;
   } else if (is_on_ != on_is_better) {  // the trial has lost

@@ -15,6 +15,8 @@ class Trials {
     bool begins_on = false;
     /// The other way gets one period after at most so many of the better one.
     unsigned periods_per_trial_max = 1;
+    /// Once the technique has won, any gain keeps it. Otherwise chance often ends a small gain.
+    bool stays_with_any_gain = false;
   };
   struct Round {
     Instant began = {};
@@ -45,6 +47,7 @@ class Trials {
   };
 
   unsigned periods_per_trial_max_;
+  bool stays_with_any_gain_;
   bool is_on_;
   bool on_is_better_;
   Period period_;
