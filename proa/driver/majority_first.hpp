@@ -25,7 +25,7 @@ class MajorityFirst {
   /// For a round that begins now. It is probably as large as the last one.
   bool is_used(Instant now) const { return trials_.is_on() && now < steady_until_; }
 
-  void on_committed(const Trials::Round& round, std::size_t bytes, Instant now) {
+  void on_committed(const Trials::Round& round, Instant now, std::size_t bytes = 0) {
     const bool was_steady = round.began < steady_until_;
     steady_until_ = bytes <= kRoundBytesMax ? round.began + steady_gap_ : Instant{};
     if (!was_steady) return;

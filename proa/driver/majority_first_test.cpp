@@ -15,7 +15,7 @@ struct TrialsOfMajorityFirst : ::testing::Test {
   void round() {
     const Instant began = now;
     now = now + (technique.is_used(now) ? with : without);
-    technique.on_committed({.began = began, .commands = 16}, bytes, now);
+    technique.on_committed({.began = began, .commands = 16}, now, bytes);
   }
   /// A letter for each period: `m` if a majority gets its rounds first.
   std::string periods(std::size_t count) {

@@ -90,7 +90,7 @@ void ProposalBatcher::on_committed(Instant now, LogIndex commit_index, std::size
     const Trials::Round measured = {.began = round.began, .commands = round.commands};
     if (!splitting_.splits()) {  // split rounds rarely pause or hold a voter
       pausing_.on_committed(measured, now);
-      majority_first_.on_committed(measured, round.bytes, now);
+      majority_first_.on_committed(measured, now, round.bytes);
     }
     splitting_.on_committed(measured, {.of_round = round.bytes, .open = open_bytes}, now);
     uncommitted_.pop_front();

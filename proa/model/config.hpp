@@ -107,8 +107,9 @@ struct Config : ReloadableConfig {
   /// commands that it has answered, and that Fsm::durable_index covers.
   bool apply_before_sync = false;
   /// Under a steady load a leader may send commands to a majority first, if it measures that this
-  /// commits more. The other voters get them within 4 ms, and sync several rounds at once. If the
-  /// leader fails meanwhile, fewer servers can win the election, which then takes longer.
+  /// commits more. The other voters get them within 4 ms unless the loop is blocked, and sync
+  /// several rounds at once. If the leader fails meanwhile, fewer servers can win the election,
+  /// which then takes longer.
   bool majority_first = true;
 };
 
