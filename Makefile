@@ -44,7 +44,7 @@ endif
 
 docs: setup
 	@mkdir -p build/docs
-	@doxygen docs/Doxyfile
+	@INSTALLED_HEADERS="$$(xargs <cmake/installed_headers.txt)" doxygen docs/Doxyfile
 	@echo "build/docs/html/index.html"
 
 test: build

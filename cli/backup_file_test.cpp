@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "proa/runtime/detail/temporary_directory.hpp"
+#include "proa/runtime/os/temporary_directory.hpp"
 
 namespace proa::cli {
 namespace {

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/cluster_view.hpp"
+#include "cli/client/cluster_view.hpp"
 #include "cli/commands.hpp"
-#include "cli/output.hpp"
+#include "cli/terminal/output.hpp"
 #include "proa/runtime/tls.hpp"
 
 namespace proa::cli {

@@ -2,7 +2,7 @@
 
 #include <functional>
 
-#include "cli/exit.hpp"
+#include "cli/terminal/exit.hpp"
 
 namespace CLI {  // NOLINT(readability-identifier-naming): that of CLI11
 class App;

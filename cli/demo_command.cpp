@@ -5,9 +5,9 @@
 #include <cstdlib>
 
 #include "cli/commands.hpp"
-#include "cli/demo_script.hpp"
-#include "cli/demo_signals.hpp"
-#include "cli/output.hpp"
+#include "cli/demo/demo_script.hpp"
+#include "cli/demo/demo_signals.hpp"
+#include "cli/terminal/output.hpp"
 #include "server/process/settings.hpp"
 
 namespace proa::cli {

@@ -1,9 +1,9 @@
 #include <CLI/CLI.hpp>
 
-#include "cli/admin_client.hpp"
+#include "cli/client/admin_client.hpp"
 #include "cli/cluster_options.hpp"
 #include "cli/commands.hpp"
-#include "cli/output.hpp"
+#include "cli/terminal/output.hpp"
 #include "proa/base/host_port.hpp"
 #include "proa/runtime/disk_storage.hpp"
 #include "server/process/recovery.hpp"

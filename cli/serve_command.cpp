@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "cli/commands.hpp"
-#include "cli/output.hpp"
 #include "cli/service_manager.hpp"
+#include "cli/terminal/output.hpp"
 #include "proa/model/damage_advice.hpp"
 #include "proa/runtime/spdlog_logger.hpp"
 #include "server/process/nearest_word.hpp"

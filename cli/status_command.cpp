@@ -1,10 +1,10 @@
 #include <CLI/CLI.hpp>
 #include <boost/json.hpp>
 
+#include "cli/client/cluster_view.hpp"
 #include "cli/cluster_options.hpp"
-#include "cli/cluster_view.hpp"
 #include "cli/commands.hpp"
-#include "cli/output.hpp"
+#include "cli/terminal/output.hpp"
 #include "server/admin/identity.hpp"
 
 namespace proa::cli {

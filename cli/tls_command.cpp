@@ -11,7 +11,7 @@
 #include <sstream>
 
 #include "cli/commands.hpp"
-#include "cli/output.hpp"
+#include "cli/terminal/output.hpp"
 #include "proa/base/host_port.hpp"
 #include "proa/runtime/certificates.hpp"
 #include "proa/runtime/tls.hpp"

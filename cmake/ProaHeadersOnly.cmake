@@ -1,5 +1,5 @@
 # With PROA_HEADERS_ONLY: the C++ libraries from their headers alone, under the names that their packages
-# give them. proa/store/boost_json.cpp compiles Boost.JSON.
+# give them. proa/store/format/boost_json.cpp compiles Boost.JSON.
 
 function(_proa_from_headers target header)
   if(TARGET ${target})

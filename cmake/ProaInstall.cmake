@@ -30,20 +30,16 @@ list(JOIN proa_packages_needed " " proa_packages_needed)
 list(JOIN proa_libraries_needed " " proa_libraries_needed)
 
 set(proa_parts base model port core wire store transport driver node runtime)
-set(proa_private_parts core wire driver)  # no public header includes theirs
 
-# Headers below detail/ are not installed.
-function(_proa_install_headers part)
-  get_target_property(folder proa_${part} SOURCE_DIR)
-  file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${folder})
-  get_target_property(headers proa_${part} PROA_HEADERS)
-  list(FILTER headers EXCLUDE REGEX "(^|/)detail/")
-  foreach(header IN LISTS headers)
-    get_filename_component(place ${path}/${header} DIRECTORY)
-    install(FILES ${folder}/${header}
-            DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/${place} COMPONENT development)
-  endforeach()
-endfunction()
+file(STRINGS cmake/installed_headers.txt headers)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/installed_headers.txt)
+if(NOT TARGET proa_prometheus)
+  list(FILTER headers EXCLUDE REGEX "^proa/prometheus/")
+endif()
+foreach(header IN LISTS headers)
+  cmake_path(GET header PARENT_PATH folder)
+  install(FILES ${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/${folder} COMPONENT development)
+endforeach()
 
 # One archive of the object files of all `ARGN`, exported as proa::<name> in the export set `set`.
 function(_proa_install_archive name file set)
@@ -72,14 +68,6 @@ function(_proa_install_archive name file set)
     COMPONENT development)
 endfunction()
 
-foreach(part IN LISTS proa_parts ITEMS testing)
-  if(NOT part IN_LIST proa_private_parts)
-    _proa_install_headers(${part})
-  endif()
-endforeach()
-install(FILES proa/raft.hpp proa/asio.hpp
-        DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/proa COMPONENT development)
-
 _proa_install_archive(proa proa proa ${proa_parts})
 target_link_libraries(proa_installed_proa INTERFACE Boost::headers)  # for proa/asio.hpp
 _proa_install_archive(testing proa_testing proa testing)
@@ -89,7 +77,6 @@ set(package ${CMAKE_INSTALL_LIBDIR}/cmake/proa)
 set(proa_packages proa proa_testing)
 # In files of its own, since a program without prometheus-cpp could not load them.
 if(TARGET proa_prometheus)
-  _proa_install_headers(prometheus)
   _proa_install_archive(prometheus proa_prometheus proa_prometheus prometheus)
   target_link_libraries(proa_installed_prometheus PUBLIC proa_installed_proa)
   install(EXPORT proa_prometheus FILE proaPrometheusTargets.cmake NAMESPACE proa::

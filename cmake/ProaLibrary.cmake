@@ -1,6 +1,6 @@
 # The three kinds of target. Each names its layer (ARCHITECTURE.md), its dependencies and its files.
 
-# Each target has the properties PROA_LAYER, PROA_HEADERS and PROA_LINK: the arguments of the same names.
+# Each target has the properties PROA_LAYER and PROA_LINK: the arguments of the same names.
 
 # Dependencies are names of our own targets without the prefix: `base`, not `proa_base`.
 function(_proa_check_layer name layer)
@@ -27,7 +27,7 @@ endmacro()
 
 macro(_proa_parse)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "LAYER"
-                        "DEPS;HEADERS;SOURCES;TESTS;TEST_DEPS;TEST_LINK;LINK")
+                        "DEPS;SOURCES;TESTS;TEST_DEPS;TEST_LINK;LINK")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "${name}: unknown words '${arg_UNPARSED_ARGUMENTS}'")
   endif()
@@ -50,7 +50,7 @@ function(_proa_add_tests name)
     DISCOVERY_MODE PRE_TEST NO_PRETTY_VALUES TEST_PREFIX "${name}." PROPERTIES TIMEOUT 300)
 endfunction()
 
-# proa_library(<name> LAYER n [DEPS ...] [HEADERS ...] [SOURCES ...] [LINK ...]
+# proa_library(<name> LAYER n [DEPS ...] [SOURCES ...] [LINK ...]
 #              [TESTS ...] [TEST_DEPS ...] [TEST_LINK ...])
 #
 # The target proa_<name>, also called proa::<name>: static, or without SOURCES an interface. LINK
@@ -59,7 +59,7 @@ function(proa_library name)
   _proa_parse(${ARGV})
   _proa_targets_of(${arg_DEPS})
   if(arg_SOURCES)
-    add_library(proa_${name} STATIC ${arg_SOURCES} ${arg_HEADERS})
+    add_library(proa_${name} STATIC ${arg_SOURCES})
     target_include_directories(proa_${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
     target_link_libraries(proa_${name} PUBLIC ${_proa_targets} ${arg_LINK})
     target_link_libraries(proa_${name} PRIVATE $<BUILD_INTERFACE:proa_options>)
@@ -73,7 +73,7 @@ function(proa_library name)
   endif()
   add_library(proa::${name} ALIAS proa_${name})
   set_target_properties(proa_${name} PROPERTIES
-    PROA_LAYER ${arg_LAYER} PROA_HEADERS "${arg_HEADERS}" PROA_LINK "${arg_LINK}")
+    PROA_LAYER ${arg_LAYER} PROA_LINK "${arg_LINK}")
   if(arg_TESTS AND PROA_TESTS)
     _proa_add_tests(${name} SOURCES ${arg_TESTS} DEPS ${name} ${arg_TEST_DEPS} LINK ${arg_TEST_LINK})
   endif()

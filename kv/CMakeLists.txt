@@ -1,17 +1,13 @@
 proa_library(kv
   LAYER   5
   DEPS    base model port
-  HEADERS command.hpp decimal.hpp detail/bucket.hpp detail/byte_reader.hpp detail/byte_writer.hpp
-          detail/cleared_keys.hpp detail/command_format.hpp detail/command_runner.hpp
-          detail/common_subsequence.hpp detail/deleted_keys.hpp detail/dump.hpp detail/edited_value.hpp
-          detail/prefetcher.hpp detail/record.hpp detail/shard.hpp detail/snapshot_format.hpp detail/table.hpp
-          detail/table_reader.hpp integer.hpp limits.hpp pattern.hpp query.hpp reply.hpp store.hpp unix_time.hpp
   SOURCES bucket.cpp byte_reader.cpp byte_writer.cpp cleared_keys.cpp command_reader.cpp command_runner.cpp
           command_writer.cpp common_subsequence.cpp decimal.cpp deleted_keys.cpp dump.cpp edited_value.cpp
           integer.cpp pattern.cpp prefetcher.cpp record.cpp reply.cpp shard.cpp snapshot_format.cpp store.cpp
           table.cpp table_reader.cpp table_scan.cpp
   LINK    Boost::headers
   TESTS   command_test.cpp decimal_test.cpp deleted_keys_test.cpp dump_test.cpp edited_value_test.cpp
-          expiry_test.cpp integer_test.cpp many_keys_test.cpp pattern_test.cpp replicas_test.cpp reply_test.cpp
-          scan_test.cpp snapshot_test.cpp store_model_test.cpp store_test.cpp table_test.cpp watch_test.cpp
+          expiry_test.cpp integer_test.cpp many_keys_test.cpp pattern_test.cpp replicas_test.cpp
+          reply_test.cpp scan_test.cpp snapshot_test.cpp store_model_test.cpp store_test.cpp table_test.cpp
+          watch_test.cpp
   TEST_LINK rapidcheck)

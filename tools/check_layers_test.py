@@ -95,8 +95,8 @@ class PublicHeaders(RuleTest):
         self.refused("proa/store/wal.hpp", "#include <sys/stat.h>", "standard library")
 
     def test_sources_private_headers_and_the_opt_in_may(self):
-        self.passes("proa/runtime/tcp.cpp", "#include <boost/asio.hpp>")
-        self.passes("proa/runtime/detail/loop.hpp", "#include <boost/asio.hpp>")
+        self.passes("proa/runtime/tcp/tcp.cpp", "#include <boost/asio.hpp>")
+        self.passes("proa/runtime/loop/turn.hpp", "#include <boost/asio.hpp>")
         self.passes("proa/asio.hpp", "#include <boost/asio.hpp>")
         self.passes("proa/wire/crc.hpp", "#include <isa-l.h>")
 
@@ -126,7 +126,7 @@ class Threads(RuleTest):
                     self.refused(path, code, "come from proa/runtime")
 
     def test_headers_are_refused_too(self):
-        self.refused("proa/store/wal.cpp", "#include <mutex>", "come from proa/runtime")
+        self.refused("proa/store/wal/wal.cpp", "#include <mutex>", "come from proa/runtime")
         self.refused("server/redis/a.cpp", "#include <thread>", "come from proa/runtime")
 
     def test_the_runtime_and_the_named_exceptions_may(self):

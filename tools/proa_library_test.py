@@ -11,7 +11,7 @@ PROJECT = f"""
 cmake_minimum_required(VERSION 4.4)
 project(probe LANGUAGES NONE)
 include({MODULES}/ProaLibrary.cmake)
-proa_library(base LAYER 0 HEADERS a.hpp)
+proa_library(base LAYER 0)
 proa_library(port LAYER 2 DEPS base)
 proa_library(node LAYER 4 DEPS base port)
 """

@@ -6,8 +6,8 @@
 #include <tuple>
 #include <vector>
 
-#include "proa/runtime/detail/temporary_directory.hpp"
 #include "proa/runtime/disk_storage.hpp"
+#include "proa/runtime/os/temporary_directory.hpp"
 #include "proa/store/memory_log_store.hpp"
 #include "proa/store/memory_stable_store.hpp"
 #include "proa/wire/entry_codec.hpp"

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
-#include "proa/driver/errors.hpp"
-#include "proa/driver/hard_state.hpp"
+#include "proa/driver/log/hard_state.hpp"
+#include "proa/driver/turn/errors.hpp"
 
 namespace proa::driver {
 namespace {

@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "proa/driver/driver.hpp"
-#include "proa/driver/errors.hpp"
+#include "proa/driver/turn/errors.hpp"
 
 namespace proa::driver {
 

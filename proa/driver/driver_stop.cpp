@@ -1,8 +1,8 @@
 #include <utility>
 
 #include "proa/driver/driver.hpp"
-#include "proa/driver/errors.hpp"
-#include "proa/driver/log.hpp"
+#include "proa/driver/turn/errors.hpp"
+#include "proa/driver/turn/log.hpp"
 
 namespace proa::driver {
 namespace {

@@ -1,16 +1,14 @@
 proa_library(node
   LAYER   4
   DEPS    base model port core wire driver transport
-  HEADERS bootstrap.hpp detail/checked_snapshot.hpp detail/create.hpp detail/find_cluster.hpp detail/forwarded_calls.hpp
-          detail/fsm_guard.hpp detail/inner.hpp detail/leader_text.hpp detail/publisher.hpp detail/response_sender.hpp
-          detail/restore_newest.hpp event.hpp raft.hpp recover.hpp status.hpp stored_configuration.hpp
   SOURCES bootstrap.cpp checked_snapshot.cpp create.cpp find_cluster.cpp forwarded_calls.cpp fsm_guard.cpp
-          leader_text.cpp publisher.cpp raft.cpp recover.cpp response_sender.cpp restore_newest.cpp stored_configuration.cpp
-  TESTS   catch_up_test.cpp cluster_identity_test.cpp distant_servers_test.cpp forwarded_calls_test.cpp forwarding_test.cpp
-          fsm_guard_test.cpp hung_disk_test.cpp
-          largest_settings_test.cpp late_check_test.cpp leader_text_test.cpp live_bootstrap_test.cpp log_end_test.cpp
-          many_callers_test.cpp membership_test.cpp metrics_test.cpp
-          open_snapshot_test.cpp own_storage_test.cpp publisher_test.cpp raft_test.cpp read_test.cpp recover_test.cpp
-          response_sender_test.cpp restore_test.cpp start_test.cpp status_test.cpp stop_test.cpp stored_configuration_test.cpp
-          steady_load_test.cpp transfer_test.cpp without_faults_test.cpp
+          leader_text.cpp publisher.cpp raft.cpp recover.cpp response_sender.cpp restore_newest.cpp
+          stored_configuration.cpp
+  TESTS   catch_up_test.cpp cluster_identity_test.cpp distant_servers_test.cpp forwarded_calls_test.cpp
+          forwarding_test.cpp fsm_guard_test.cpp hung_disk_test.cpp largest_settings_test.cpp
+          late_check_test.cpp leader_text_test.cpp live_bootstrap_test.cpp log_end_test.cpp
+          many_callers_test.cpp membership_test.cpp metrics_test.cpp open_snapshot_test.cpp
+          own_storage_test.cpp publisher_test.cpp raft_test.cpp read_test.cpp recover_test.cpp
+          response_sender_test.cpp restore_test.cpp start_test.cpp status_test.cpp steady_load_test.cpp
+          stop_test.cpp stored_configuration_test.cpp transfer_test.cpp without_faults_test.cpp
   TEST_DEPS store testing transport)

@@ -1,6 +1,6 @@
 #include "proa/node/bootstrap.hpp"
 
-#include "proa/driver/hard_state.hpp"
+#include "proa/driver/log/hard_state.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa {

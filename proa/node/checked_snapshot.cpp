@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "proa/base/checksum.hpp"
-#include "proa/driver/log.hpp"
+#include "proa/driver/turn/log.hpp"
 
 namespace proa {
 namespace {

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <map>
 
-#include "proa/driver/hard_state.hpp"
+#include "proa/driver/log/hard_state.hpp"
 #include "proa/node/bootstrap.hpp"
 #include "proa/node/detail/fsms_test.hpp"
 #include "proa/node/raft.hpp"

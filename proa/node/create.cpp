@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "proa/driver/fsm_restore.hpp"
-#include "proa/driver/hard_state.hpp"
+#include "proa/driver/apply/fsm_restore.hpp"
+#include "proa/driver/log/hard_state.hpp"
 #include "proa/model/damage_advice.hpp"
 #include "proa/model/replaced_log.hpp"
 #include "proa/node/detail/create.hpp"

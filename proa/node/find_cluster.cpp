@@ -1,6 +1,6 @@
 #include "proa/node/detail/find_cluster.hpp"
 
-#include "proa/driver/read_entries.hpp"
+#include "proa/driver/log/read_entries.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa {

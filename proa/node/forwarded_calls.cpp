@@ -3,10 +3,10 @@
 #include <functional>
 #include <utility>
 
-#include "proa/driver/errors.hpp"
+#include "proa/driver/turn/errors.hpp"
 #include "proa/node/detail/response_sender.hpp"
-#include "proa/transport/call_codec.hpp"
 #include "proa/transport/call_options.hpp"
+#include "proa/transport/calls/call_codec.hpp"
 
 namespace proa {
 namespace {

@@ -6,7 +6,7 @@
 #include "proa/testing/faults/open_calls.hpp"
 #include "proa/testing/sim/sim_streams.hpp"
 #include "proa/transport/call_client.hpp"
-#include "proa/transport/call_codec.hpp"
+#include "proa/transport/calls/call_codec.hpp"
 
 namespace proa {
 namespace {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "proa/driver/fsm_restore.hpp"
+#include "proa/driver/apply/fsm_restore.hpp"
 #include "proa/node/detail/fsm_guard.hpp"
 #include "proa/node/detail/restore_newest.hpp"
 #include "proa/store/file_snapshot_store.hpp"

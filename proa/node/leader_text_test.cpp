@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "proa/testing/sim/sim_runtime.hpp"
-#include "proa/transport/call_codec.hpp"
+#include "proa/transport/calls/call_codec.hpp"
 
 namespace proa {
 namespace {

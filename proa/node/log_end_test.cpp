@@ -1,8 +1,8 @@
 // Goal: a server that has stopped in order does not start with a log that has lost its end since.
 
-#include "proa/driver/hard_state.hpp"
-#include "proa/driver/scripted_test.hpp"
-#include "proa/driver/test_support.hpp"
+#include "proa/driver/log/hard_state.hpp"
+#include "proa/driver/tests/scripted_test.hpp"
+#include "proa/driver/tests/test_support.hpp"
 #include "proa/node/detail/failing_stable_test.hpp"
 #include "proa/node/detail/memory_servers_test.hpp"
 #include "proa/node/recover.hpp"

@@ -1,8 +1,8 @@
 #include <algorithm>
 
 #include "proa/base/detail/recorded_metrics_test.hpp"
-#include "proa/driver/round_sizes.hpp"
-#include "proa/driver/round_splitting.hpp"
+#include "proa/driver/rounds/round_splitting.hpp"
+#include "proa/driver/turn/round_sizes.hpp"
 #include "proa/node/detail/cluster_fixture_test.hpp"
 
 namespace proa {

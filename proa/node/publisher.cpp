@@ -2,7 +2,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "proa/driver/errors.hpp"
+#include "proa/driver/turn/errors.hpp"
 #include "proa/node/detail/publisher.hpp"
 
 namespace proa {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "proa/driver/errors.hpp"
+#include "proa/driver/turn/errors.hpp"
 #include "proa/node/detail/create.hpp"
 #include "proa/node/detail/inner.hpp"
 

@@ -5,9 +5,9 @@
 
 #include "proa/core/stored_state.hpp"
 #include "proa/core/term_index.hpp"
-#include "proa/driver/fsm_snapshot.hpp"
-#include "proa/driver/hard_state.hpp"
-#include "proa/driver/log.hpp"
+#include "proa/driver/apply/fsm_snapshot.hpp"
+#include "proa/driver/log/hard_state.hpp"
+#include "proa/driver/turn/log.hpp"
 #include "proa/model/replaced_log.hpp"
 #include "proa/node/detail/find_cluster.hpp"
 #include "proa/node/detail/fsm_guard.hpp"

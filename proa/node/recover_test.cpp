@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "proa/driver/hard_state.hpp"
-#include "proa/driver/test_support.hpp"
+#include "proa/driver/log/hard_state.hpp"
+#include "proa/driver/tests/test_support.hpp"
 #include "proa/node/detail/fsms_test.hpp"
 #include "proa/node/detail/restore_newest.hpp"
 #include "proa/node/stored_configuration.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "proa/driver/errors.hpp"
+#include "proa/driver/turn/errors.hpp"
 #include "proa/transport/call_options.hpp"
 
 namespace proa {

@@ -5,7 +5,7 @@
 #include <any>
 #include <string>
 
-#include "proa/transport/detail/hand_driven.hpp"
+#include "proa/transport/streams/hand_driven.hpp"
 
 namespace proa {
 namespace {

@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
-#include "proa/driver/fsm_call.hpp"
-#include "proa/driver/fsm_restore.hpp"
-#include "proa/driver/log.hpp"
-#include "proa/driver/open_snapshot.hpp"
-#include "proa/driver/read_entries.hpp"
+#include "proa/driver/apply/fsm_call.hpp"
+#include "proa/driver/apply/fsm_restore.hpp"
+#include "proa/driver/apply/open_snapshot.hpp"
+#include "proa/driver/log/read_entries.hpp"
+#include "proa/driver/turn/log.hpp"
 #include "proa/model/damage_advice.hpp"
 #include "proa/model/replaced_log.hpp"
 

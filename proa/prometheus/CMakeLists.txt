@@ -6,7 +6,6 @@ endif()
 proa_library(prometheus
   LAYER   1
   DEPS    base
-  HEADERS detail/recent_quantiles.hpp detail/series.hpp prometheus_sink.hpp
   SOURCES prometheus_sink.cpp recent_quantiles.cpp series.cpp
   LINK    PkgConfig::prometheus
   TESTS   prometheus_sink_test.cpp)

@@ -1,29 +1,36 @@
 if(PROA_TLS)
-  set(tls certificates.cpp tls.cpp tls_credentials.cpp tls_engine.cpp tls_errors.cpp
-          tls_files_watch.cpp tls_handshake.cpp tls_renewal.cpp tls_stream.cpp)
+  set(tls tls/certificates.cpp tls/tls.cpp tls/tls_credentials.cpp tls/tls_engine.cpp tls/tls_errors.cpp
+          tls/tls_files_watch.cpp tls/tls_handshake.cpp tls/tls_renewal.cpp tls/tls_stream.cpp)
   set(openssl OpenSSL::SSL)
 else()
-  set(tls without_tls.cpp)
+  set(tls tls/without_tls.cpp)
   set(openssl "")
 endif()
 
 proa_library(runtime
   LAYER   5
   DEPS    base model port store transport node
-  HEADERS asio.hpp asio_runtime.hpp certificates.hpp disk_storage.hpp open.hpp posix_file_system.hpp
-          queued_logger.hpp runtime_options.hpp spdlog_logger.hpp tcp.hpp tcp_transport.hpp tls.hpp
-  SOURCES asio_runtime.cpp clock.cpp direct_writer.cpp disk_storage.cpp
-          embedded_runtime.cpp host_resolver.cpp huge_pages.cpp lane_pool.cpp loop_runtime.cpp loop_takeover.cpp
-          open.cpp os_thread.cpp posix_file.cpp posix_file_system.cpp queued_logger.cpp socket_events.cpp
-          spdlog_logger.cpp system_error.cpp tcp.cpp tcp_dialing.cpp tcp_listener.cpp tcp_stream.cpp
-          tcp_transport.cpp timer_heap.cpp tls_files.cpp turn.cpp vanished_peers.cpp watchdog.cpp
+  SOURCES disk_storage.cpp open.cpp tcp_transport.cpp
+          files/direct_writer.cpp files/huge_pages.cpp files/posix_file.cpp files/posix_file_system.cpp
+          logging/queued_logger.cpp logging/spdlog_logger.cpp
+          loop/asio_runtime.cpp loop/embedded_runtime.cpp loop/host_resolver.cpp loop/lane_pool.cpp
+          loop/loop_runtime.cpp loop/loop_takeover.cpp loop/socket_events.cpp loop/timer_heap.cpp
+          loop/turn.cpp loop/watchdog.cpp
+          os/clock.cpp os/os_thread.cpp os/system_error.cpp
+          tcp/tcp.cpp tcp/tcp_dialing.cpp tcp/tcp_listener.cpp tcp/tcp_stream.cpp tcp/vanished_peers.cpp
+          tls/tls_files.cpp
           ${tls}
-  TESTS   accept_test.cpp asio_runtime_test.cpp async_get_test.cpp
-          blocked_server_test.cpp host_names_test.cpp huge_pages_test.cpp lane_pool_test.cpp
-          loop_takeover_test.cpp moved_name_test.cpp net_over_tcp_test.cpp open_test.cpp os_thread_test.cpp posix_file_system_test.cpp
-          queued_logger_test.cpp socket_events_test.cpp spdlog_logger_test.cpp streams_test.cpp tcp_test.cpp three_servers_test.cpp timer_heap_test.cpp
-          byte_pipe_threads_test.cpp foreign_snapshot_files_test.cpp post_queue_test.cpp removed_files_test.cpp
-          tls_files_test.cpp tls_stream_test.cpp tls_test.cpp turn_test.cpp watchdog_test.cpp
+  TESTS   blocked_server_test.cpp open_test.cpp three_servers_test.cpp
+          files/foreign_snapshot_files_test.cpp files/huge_pages_test.cpp files/posix_file_system_test.cpp
+          files/removed_files_test.cpp
+          logging/queued_logger_test.cpp logging/spdlog_logger_test.cpp
+          loop/asio_runtime_test.cpp loop/async_get_test.cpp loop/byte_pipe_threads_test.cpp
+          loop/lane_pool_test.cpp loop/loop_takeover_test.cpp loop/post_queue_test.cpp
+          loop/socket_events_test.cpp loop/timer_heap_test.cpp loop/turn_test.cpp loop/watchdog_test.cpp
+          os/os_thread_test.cpp
+          tcp/accept_test.cpp tcp/host_names_test.cpp tcp/moved_name_test.cpp tcp/net_over_tcp_test.cpp
+          tcp/streams_test.cpp tcp/tcp_test.cpp
+          tls/tls_files_test.cpp tls/tls_stream_test.cpp tls/tls_test.cpp
   TEST_DEPS wire
   LINK    Threads::Threads Boost::headers CLI11::CLI11 ${openssl} spdlog::spdlog)
 

@@ -4,7 +4,7 @@
 #include <span>
 #include <utility>
 
-#include "proa/runtime/detail/clock.hpp"
+#include "proa/runtime/os/clock.hpp"
 #include "proa/runtime/posix_file_system.hpp"
 #include "proa/store/peers_json.hpp"
 

@@ -11,8 +11,8 @@
 #include "proa/node/bootstrap.hpp"
 #include "proa/node/raft.hpp"
 #include "proa/runtime/asio_runtime.hpp"
-#include "proa/runtime/detail/temporary_directory.hpp"
 #include "proa/runtime/disk_storage.hpp"
+#include "proa/runtime/os/temporary_directory.hpp"
 #include "proa/runtime/tcp_transport.hpp"
 
 // The six parts that Raft::create takes, on real threads, sockets and files.

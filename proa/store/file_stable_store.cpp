@@ -4,8 +4,8 @@
 
 #include "proa/base/checksum.hpp"
 #include "proa/model/damage_advice.hpp"
-#include "proa/store/detail/directory.hpp"
-#include "proa/store/detail/header.hpp"
+#include "proa/store/format/directory.hpp"
+#include "proa/store/format/header.hpp"
 
 namespace proa {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "proa/store/detail/json_member.hpp"
+#include "proa/store/format/json_member.hpp"
 
 namespace proa {
 namespace {

@@ -5,9 +5,9 @@
 
 #include "proa/model/damage_advice.hpp"
 #include "proa/model/replaced_log.hpp"
-#include "proa/store/detail/directory.hpp"
-#include "proa/store/detail/wal_recovery.hpp"
 #include "proa/store/file_stable_store.hpp"
+#include "proa/store/format/directory.hpp"
+#include "proa/store/wal/wal_recovery.hpp"
 
 namespace proa {
 namespace {

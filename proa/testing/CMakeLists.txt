@@ -1,57 +1,33 @@
 proa_library(testing
   LAYER   5
   DEPS    base model port wire store transport driver node
-  HEADERS check/change_checker.hpp check/checked_fsm.hpp check/checked_snapshots.hpp
-          check/checked_stores.hpp check/checked_transport.hpp check/command_checker.hpp
-          check/coverage.hpp check/detail/core_probe.hpp check/detail/resources.hpp
-          check/history_drawing.hpp check/invariants.hpp check/linearizability.hpp check/log_model.hpp
-          check/memory_snapshot.hpp check/shadow.hpp cluster.hpp faults/blocked_work.hpp
-          faults/clocks.hpp
-          faults/disk_corruption.hpp faults/disk_faults.hpp faults/fault_injector.hpp
-          faults/fault_injectors.hpp faults/load_faults.hpp faults/nemesis.hpp
-          faults/network_faults.hpp faults/open_calls.hpp faults/operator.hpp
-          faults/periodic_injector.hpp
-          faults/preset.hpp faults/stray_connections.hpp faults/untimely_calls.hpp
-          faults/wiped_servers.hpp faults/wrong_addresses.hpp
-          harness/clients.hpp harness/detail/sim_machine.hpp harness/fault_phase.hpp
-          harness/server_states.hpp harness/sim_cluster.hpp replay/child.hpp replay/journal.hpp
-          replay/picture.hpp replay/play.hpp replay/readable.hpp replay/replay_options.hpp
-          replay/seed_on_crash.hpp
-          replay/shrinker.hpp replay/svg_writer.hpp replay/tape_file.hpp replicas.hpp run.hpp
-          sim/choices.hpp sim/disk_layout.hpp sim/link_cuts.hpp sim/power_cuts.hpp sim/scheduler.hpp
-          sim/shared_content.hpp sim/sim_clock.hpp sim/sim_disk.hpp sim/sim_file.hpp
-          sim/sim_file_system.hpp sim/sim_lane.hpp sim/sim_network.hpp sim/sim_runtime.hpp
-          sim/sim_stream.hpp sim/sim_streams.hpp sim/tape.hpp watched_fsm.hpp world.hpp
-  SOURCES check/change_checker.cpp check/checked_snapshots.cpp check/checked_stores.cpp
-          check/checked_transport.cpp check/command_checker.cpp check/coverage.cpp
-          check/history_drawing.cpp
+  SOURCES cluster.cpp explore.cpp replicas.cpp run.cpp watched_fsm.cpp world.cpp
+          check/change_checker.cpp check/checked_snapshots.cpp check/checked_stores.cpp
+          check/checked_transport.cpp check/command_checker.cpp check/coverage.cpp check/history_drawing.cpp
           check/history_text.cpp check/invariants.cpp check/invariants_configurations.cpp
           check/invariants_coverage.cpp check/invariants_elections.cpp check/invariants_messages.cpp
           check/invariants_snapshots.cpp check/linearizability.cpp check/log_model.cpp
-          check/memory_snapshot.cpp check/resources.cpp check/shadow.cpp cluster.cpp explore.cpp
+          check/memory_snapshot.cpp check/resources.cpp check/shadow.cpp
           faults/blocked_work.cpp faults/clocks.cpp faults/disk_corruption.cpp faults/disk_faults.cpp
-          faults/fault_injectors.cpp faults/load_faults.cpp faults/nemesis.cpp
-          faults/network_faults.cpp faults/open_calls.cpp faults/operator.cpp
-          faults/periodic_injector.cpp
-          faults/stray_connections.cpp faults/untimely_calls.cpp faults/wiped_servers.cpp
-          faults/wrong_addresses.cpp harness/clients.cpp
-          harness/server_states.cpp harness/sim_cluster.cpp harness/sim_cluster_crashes.cpp
-          harness/sim_cluster_surroundings.cpp replay/child.cpp replay/journal.cpp
-          replay/picture.cpp replay/play.cpp replay/readable.cpp replay/replay_options.cpp
-          replay/seed_on_crash.cpp
-          replay/shrinker.cpp replay/svg_writer.cpp replay/tape_file.cpp replicas.cpp run.cpp
-          sim/choices.cpp sim/link_cuts.cpp sim/power_cuts.cpp sim/scheduler.cpp
-          sim/shared_content.cpp sim/sim_disk.cpp sim/sim_file.cpp sim/sim_file_system.cpp
-          sim/sim_lane.cpp sim/sim_network.cpp sim/sim_runtime.cpp sim/sim_stream.cpp
-          sim/sim_streams.cpp sim/tape.cpp watched_fsm.cpp world.cpp
-  TESTS   check/change_checker_test.cpp check/command_checker_test.cpp check/coverage_test.cpp
-          check/invariants_snapshots_test.cpp
-          check/invariants_test.cpp check/linearizability_test.cpp check/resources_test.cpp
-          cluster_reports_test.cpp cluster_snapshots_test.cpp
-          cluster_test.cpp faults/disk_corruption_test.cpp faults/disk_faults_test.cpp
-          faults/open_calls_test.cpp faults/wiped_servers_test.cpp faults/wrong_addresses_test.cpp
-          replay/child_test.cpp replay/journal_test.cpp sim/link_cuts_test.cpp
-          sim/power_cuts_test.cpp sim/scheduler_test.cpp sim/shared_content_test.cpp
+          faults/fault_injectors.cpp faults/load_faults.cpp faults/nemesis.cpp faults/network_faults.cpp
+          faults/open_calls.cpp faults/operator.cpp faults/periodic_injector.cpp faults/stray_connections.cpp
+          faults/untimely_calls.cpp faults/wiped_servers.cpp faults/wrong_addresses.cpp
+          harness/clients.cpp harness/server_states.cpp harness/sim_cluster.cpp
+          harness/sim_cluster_crashes.cpp harness/sim_cluster_surroundings.cpp
+          replay/child.cpp replay/journal.cpp replay/picture.cpp replay/play.cpp replay/readable.cpp
+          replay/replay_options.cpp replay/seed_on_crash.cpp replay/shrinker.cpp replay/svg_writer.cpp
+          replay/tape_file.cpp
+          sim/choices.cpp sim/link_cuts.cpp sim/power_cuts.cpp sim/scheduler.cpp sim/shared_content.cpp
+          sim/sim_disk.cpp sim/sim_file.cpp sim/sim_file_system.cpp sim/sim_lane.cpp sim/sim_network.cpp
+          sim/sim_runtime.cpp sim/sim_stream.cpp sim/sim_streams.cpp sim/tape.cpp
+  TESTS   cluster_reports_test.cpp cluster_snapshots_test.cpp cluster_test.cpp
+          check/change_checker_test.cpp check/command_checker_test.cpp check/coverage_test.cpp
+          check/invariants_snapshots_test.cpp check/invariants_test.cpp check/linearizability_test.cpp
+          check/resources_test.cpp
+          faults/disk_corruption_test.cpp faults/disk_faults_test.cpp faults/open_calls_test.cpp
+          faults/wiped_servers_test.cpp faults/wrong_addresses_test.cpp
+          replay/child_test.cpp replay/journal_test.cpp
+          sim/link_cuts_test.cpp sim/power_cuts_test.cpp sim/scheduler_test.cpp sim/shared_content_test.cpp
           sim/sim_file_system_test.cpp sim/sim_network_test.cpp sim/sim_runtime_test.cpp
           sim/sim_streams_test.cpp sim/tape_test.cpp)
 

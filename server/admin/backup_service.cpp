@@ -6,7 +6,7 @@
 
 #include "kv/store.hpp"
 #include "proa/base/checksum.hpp"
-#include "proa/transport/call_codec.hpp"
+#include "proa/transport/calls/call_codec.hpp"
 
 namespace proa::server {
 namespace {

@@ -10,7 +10,7 @@
 #include "proa/testing/harness/sim_cluster.hpp"
 #include "proa/testing/sim/sim_streams.hpp"
 #include "proa/transport/call_client.hpp"
-#include "proa/transport/call_codec.hpp"
+#include "proa/transport/calls/call_codec.hpp"
 
 namespace proa::server {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "proa/model/configuration.hpp"
 #include "proa/node/status.hpp"
-#include "proa/transport/call_codec.hpp"
+#include "proa/transport/calls/call_codec.hpp"
 
 namespace proa::server {
 

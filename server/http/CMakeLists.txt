@@ -1,7 +1,6 @@
 proa_library(server_http
   LAYER   7
   DEPS    base model port transport
-  HEADERS http_connection.hpp http_message.hpp http_server.hpp
   SOURCES http_connection.cpp http_message.cpp http_server.cpp
   LINK    Boost::headers
   TESTS   http_server_test.cpp

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "proa/port/runtime.hpp"
-#include "proa/transport/detail/awaited_stream.hpp"
+#include "proa/transport/streams/awaited_stream.hpp"
 #include "server/http/http_message.hpp"
 
 namespace proa::server {

@@ -7,9 +7,6 @@ proa_library(server_process
   LAYER   8
   DEPS    base model port store transport node prometheus runtime kv server_admin server_http server_redis
           server_replica
-  HEADERS data_directory.hpp former_members.hpp http_service.hpp listed_addresses.hpp nearest_word.hpp
-          readiness.hpp recovery.hpp server_process.hpp settings.hpp snapshot_thresholds.hpp startup_replica.hpp
-          test_disk.hpp version.hpp
   SOURCES data_directory.cpp former_members.cpp http_service.cpp listed_addresses.cpp nearest_word.cpp
           readiness.cpp recovery.cpp server_process.cpp settings.cpp settings_file.cpp snapshot_thresholds.cpp
           startup_replica.cpp test_disk.cpp

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "proa/base/checksum.hpp"
-#include "proa/transport/call_codec.hpp"
+#include "proa/transport/calls/call_codec.hpp"
 
 namespace proa::server {
 namespace {

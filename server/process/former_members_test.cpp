@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "proa/runtime/detail/temporary_directory.hpp"
+#include "proa/runtime/os/temporary_directory.hpp"
 #include "server/process/test_disk.hpp"
 
 namespace proa::server {

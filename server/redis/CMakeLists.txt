@@ -1,11 +1,6 @@
 proa_library(server_redis
   LAYER   7
   DEPS    base model port kv server_replica
-  HEADERS client_connection.hpp client_description.hpp client_name.hpp combined_writes.hpp command_arguments.hpp
-          command_facts.hpp command_syntax.hpp command_table.hpp data_commands.hpp error_text.hpp
-          flush_queue.hpp local_commands.hpp long_work.hpp open_writes.hpp outbox.hpp query_in_log.hpp
-          redis_server.hpp redis_server_options.hpp reply_parser.hpp reply_queue.hpp reply_writer.hpp
-          request_parser.hpp session.hpp
   SOURCES client_closing.cpp client_commands.cpp client_connection.cpp client_description.cpp
           client_failures.cpp client_long_work.cpp client_pipeline.cpp client_transaction.cpp
           client_writes.cpp combined_writes.cpp command_arguments.cpp command_commands.cpp command_facts.cpp

@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
-#include "proa/transport/detail/awaited_stream.hpp"
-#include "proa/transport/detail/receive_buffer.hpp"
+#include "proa/transport/streams/awaited_stream.hpp"
+#include "proa/transport/streams/receive_buffer.hpp"
 #include "server/redis/combined_writes.hpp"
 #include "server/redis/command_table.hpp"
 #include "server/redis/outbox.hpp"

@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-#include "proa/transport/detail/hand_driven.hpp"
+#include "proa/transport/streams/hand_driven.hpp"
 #include "server/redis/many_clients_test.hpp"
 #include "server/redis/open_writes.hpp"
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "proa/transport/detail/hand_driven.hpp"
+#include "proa/transport/streams/hand_driven.hpp"
 #include "server/redis/redis_fixture_test.hpp"
 
 namespace proa::server {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "proa/port/stream_layer.hpp"
-#include "proa/transport/detail/send_queue.hpp"
+#include "proa/transport/streams/send_queue.hpp"
 #include "server/redis/reply_writer.hpp"
 
 namespace proa::server {

@@ -1,8 +1,6 @@
 proa_library(server_replica
   LAYER   6
   DEPS    base model port transport node kv
-  HEADERS expirer.hpp fail_all.hpp forwarded_messages.hpp large_answers.hpp proposed_writes.hpp
-          raft_replica.hpp read_index_batcher.hpp replica.hpp reply_codec.hpp store_answers.hpp store_reads.hpp
   SOURCES expirer.cpp forwarded_messages.cpp proposed_writes.cpp raft_replica.cpp raft_replica_reads.cpp
           read_index_batcher.cpp reply_codec.cpp store_answers.cpp store_reads.cpp
   TESTS   forwarded_messages_test.cpp large_answers_test.cpp proposed_writes_test.cpp

@@ -1,7 +1,7 @@
 #include "server/replica/forwarded_messages.hpp"
 
 #include "kv/limits.hpp"
-#include "proa/transport/call_codec.hpp"
+#include "proa/transport/calls/call_codec.hpp"
 
 namespace proa::server {
 namespace {

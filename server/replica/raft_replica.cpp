@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "proa/transport/call_codec.hpp"
+#include "proa/transport/calls/call_codec.hpp"
 #include "server/replica/fail_all.hpp"
 #include "server/replica/reply_codec.hpp"
 

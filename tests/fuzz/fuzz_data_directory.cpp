@@ -10,7 +10,7 @@
 #include "proa/base/detail/byte_order.hpp"
 #include "proa/node/bootstrap.hpp"
 #include "proa/node/recover.hpp"
-#include "proa/store/detail/little_endian.hpp"
+#include "proa/store/format/little_endian.hpp"
 #include "proa/store/storage.hpp"
 #include "tests/fuzz/machine.hpp"
 #include "tests/fuzz/stored_files.hpp"

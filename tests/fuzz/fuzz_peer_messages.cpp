@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "proa/store/detail/little_endian.hpp"
+#include "proa/store/format/little_endian.hpp"
 #include "proa/wire/entry_codec.hpp"
 #include "tests/fuzz/machine.hpp"
 

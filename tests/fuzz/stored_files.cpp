@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "proa/base/checksum.hpp"
-#include "proa/store/detail/directory.hpp"
-#include "proa/store/detail/snapshot_meta_json.hpp"
-#include "proa/store/detail/wal_records.hpp"
+#include "proa/store/format/directory.hpp"
+#include "proa/store/snapshots/snapshot_meta_json.hpp"
+#include "proa/store/wal/wal_records.hpp"
 
 namespace proa::fuzz {
 namespace {

@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "cli/redis_client.hpp"
+#include "cli/client/redis_client.hpp"
 #include "proa/base/random.hpp"
 #include "tests/redis/client_history.hpp"
 #include "tests/redis/requests.hpp"

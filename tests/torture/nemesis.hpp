@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/child_process.hpp"
+#include "cli/demo/child_process.hpp"
 #include "proa/base/random.hpp"
 #include "proa/base/result.hpp"
 #include "proa/base/time.hpp"

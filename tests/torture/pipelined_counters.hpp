@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/redis_client.hpp"
+#include "cli/client/redis_client.hpp"
 #include "tests/redis/client_history.hpp"
 
 namespace proa::torture {

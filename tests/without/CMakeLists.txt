@@ -4,6 +4,6 @@ proa_test(without_libraries
   LAYER   11
   DEPS    runtime
   SOURCES ${PROJECT_SOURCE_DIR}/proa/base/checksum_without_isal.cpp
-          ${PROJECT_SOURCE_DIR}/proa/runtime/without_tls.cpp
-          ${PROJECT_SOURCE_DIR}/proa/store/boost_json.cpp
+          ${PROJECT_SOURCE_DIR}/proa/runtime/tls/without_tls.cpp
+          ${PROJECT_SOURCE_DIR}/proa/store/format/boost_json.cpp
           without_libraries_test.cpp)

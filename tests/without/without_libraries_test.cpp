@@ -5,8 +5,8 @@
 #include "proa/base/checksum.hpp"
 #include "proa/port/value_fsm.hpp"
 #include "proa/runtime/certificates.hpp"
-#include "proa/runtime/detail/temporary_directory.hpp"
 #include "proa/runtime/open.hpp"
+#include "proa/runtime/os/temporary_directory.hpp"
 
 namespace proa {
 namespace {

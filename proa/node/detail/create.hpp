@@ -1,6 +1,6 @@
 #pragma once
 
-#include "proa/driver/probe.hpp"
+#include "proa/driver/turn/probe.hpp"
 #include "proa/node/raft.hpp"
 
 namespace proa {

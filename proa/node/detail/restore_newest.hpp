@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "proa/base/logger.hpp"
-#include "proa/driver/probe.hpp"
+#include "proa/driver/turn/probe.hpp"
 #include "proa/model/config.hpp"
 #include "proa/port/fsm.hpp"
 #include "proa/port/log_store.hpp"

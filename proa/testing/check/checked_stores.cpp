@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "proa/driver/read_entries.hpp"
+#include "proa/driver/log/read_entries.hpp"
 
 namespace proa::testing {
 namespace {

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "proa/driver/header_check.hpp"
+#include "proa/driver/peers/header_check.hpp"
 #include "proa/testing/check/invariants.hpp"
 
 namespace proa::testing {

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "proa/driver/header_check.hpp"
+#include "proa/driver/peers/header_check.hpp"
 #include "proa/testing/check/invariants.hpp"
 
 namespace proa::testing {

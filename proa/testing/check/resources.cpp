@@ -4,14 +4,14 @@
 #include <array>
 #include <span>
 
-#include "proa/driver/calls.hpp"
-#include "proa/driver/inbox.hpp"
-#include "proa/driver/peer_link.hpp"
-#include "proa/driver/proposal_batcher.hpp"
-#include "proa/driver/queries.hpp"
-#include "proa/driver/read_ahead.hpp"
-#include "proa/store/detail/wal_format.hpp"
-#include "proa/store/detail/wal_spares.hpp"
+#include "proa/driver/apply/read_ahead.hpp"
+#include "proa/driver/callers/calls.hpp"
+#include "proa/driver/callers/inbox.hpp"
+#include "proa/driver/callers/queries.hpp"
+#include "proa/driver/peers/peer_link.hpp"
+#include "proa/driver/rounds/proposal_batcher.hpp"
+#include "proa/store/wal/wal_format.hpp"
+#include "proa/store/wal/wal_spares.hpp"
 #include "proa/testing/sim/disk_layout.hpp"
 
 namespace proa::testing {

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "proa/driver/calls.hpp"
+#include "proa/driver/callers/calls.hpp"
 #include "proa/testing/check/detail/resources.hpp"
 #include "proa/testing/harness/sim_cluster.hpp"
 #include "proa/testing/sim/sim_file_system.hpp"

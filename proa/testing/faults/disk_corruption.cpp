@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "proa/store/detail/wal_format.hpp"
+#include "proa/store/wal/wal_format.hpp"
 
 namespace proa::testing {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
-#include "proa/driver/hard_state.hpp"
+#include "proa/driver/log/hard_state.hpp"
 #include "proa/node/bootstrap.hpp"
 #include "proa/node/detail/create.hpp"
 #include "proa/node/recover.hpp"

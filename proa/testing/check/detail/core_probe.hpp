@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "proa/driver/probe.hpp"
+#include "proa/driver/turn/probe.hpp"
 #include "proa/testing/check/invariants.hpp"
 
 namespace proa::testing {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "proa/driver/resource_use.hpp"
+#include "proa/driver/turn/resource_use.hpp"
 #include "proa/model/config.hpp"
 #include "proa/testing/sim/sim_disk.hpp"
 

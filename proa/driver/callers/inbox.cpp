@@ -1,0 +1,130 @@
+#include "proa/driver/callers/inbox.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "proa/base/detail/prefetch.hpp"
+
+namespace proa::driver {
+namespace {
+
+constexpr std::size_t kReservedCallsMax = 1024;
+
+struct LimitOf {
+  const InboxLimits& limits;
+
+  std::size_t operator()(const ChangeCall&) const { return limits.change_calls; }
+  std::size_t operator()(const VerifyCall&) const { return limits.waiting_calls; }
+  std::size_t operator()(const TransferCall&) const { return limits.transfer_calls; }
+  std::size_t operator()(const ReadIndexCall&) const { return limits.waiting_calls; }
+  std::size_t operator()(const ReadCall&) const { return limits.waiting_calls; }
+  std::size_t operator()(const WaitAppliedCall&) const { return limits.waiting_calls; }
+  std::size_t operator()(const WaitLeaderCall&) const { return limits.waiting_calls; }
+  std::size_t operator()(const ReloadCall&) const { return limits.change_calls; }
+  std::size_t operator()(const SnapshotCall&) const { return limits.snapshot_calls; }
+  std::size_t operator()(const RestoreCall&) const { return limits.restore_calls; }
+  std::size_t operator()(const OpenSnapshotCall&) const { return limits.snapshot_calls; }
+  std::size_t operator()(const BootstrapCall&) const { return limits.change_calls; }
+};
+
+}  // namespace
+
+bool Inbox::fits(const State& state, const Proposal& proposal) const {
+  return state.proposals.size() < limits_.proposals &&
+         proposal.bytes() <= limits_.proposal_bytes - state.proposal_bytes;
+}
+
+Inbox::Pushed Inbox::wake_if(State& state, bool wanted) {
+  if (!wanted || state.woken) return Pushed::taken;
+  state.woken = true;
+  return Pushed::wake_loop;
+}
+
+Inbox::Pushed Inbox::push(Proposal&& proposal) {
+  return state_.with([&](State& state) {
+    if (state.closed) return Pushed::closed;
+    if (!fits(state, proposal)) return Pushed::full;
+    state.proposal_bytes += proposal.bytes();
+    prefetch_later_element(state.proposals);
+    state.proposals.push_back(std::move(proposal));
+    return wake_if(state, state.proposals.size() >= state.wake_at);
+  });
+}
+
+Inbox::Pushed Inbox::push_all(std::span<Proposal> proposals, std::size_t& taken) {
+  taken = 0;
+  return state_.with([&](State& state) {
+    if (state.closed) return Pushed::closed;
+    while (taken < proposals.size() && fits(state, proposals[taken])) {
+      state.proposal_bytes += proposals[taken].bytes();
+      state.proposals.push_back(std::move(proposals[taken++]));
+    }
+    if (taken == 0) return Pushed::full;
+    return wake_if(state, state.proposals.size() >= state.wake_at);
+  });
+}
+
+Inbox::Pushed Inbox::push(Call&& call) {
+  return state_.with([&](State& state) {
+    if (state.closed) return Pushed::closed;
+    std::size_t& of_its_kind = state.calls_by_kind[call.index()];
+    if (of_its_kind >= limit_of(call)) return Pushed::full;
+    ++of_its_kind;
+    state.calls.push_back(std::move(call));
+    return wake_if(state, true);
+  });
+}
+
+std::size_t Inbox::take_proposals(std::size_t count_min, std::vector<Proposal>& into,
+                                  std::size_t count_max, std::size_t bytes_max) {
+  PROA_ASSERT(into.empty());
+  return state_.with([&](State& state) {
+    state.wake_at = count_min;
+    if (state.proposals.size() < count_min) return state.proposals.size();
+    if (state.proposals.empty()) return std::size_t{0};
+    if (state.proposal_bytes > bytes_max) {
+      std::size_t count = 0;
+      for (std::size_t bytes = 0; bytes < bytes_max; ++count)
+        bytes += state.proposals[count].bytes();
+      count_max = std::min(count_max, count);
+    }
+    into.swap(state.proposals);
+    state.proposal_bytes = 0;
+    state.wake_at = 1;
+    if (into.size() <= count_max) return std::size_t{0};
+    const auto left = into.begin() + static_cast<std::ptrdiff_t>(count_max);
+    state.proposals.assign(std::move_iterator{left}, std::move_iterator{into.end()});
+    into.erase(left, into.end());
+    for (const Proposal& proposal : state.proposals)
+      state.proposal_bytes += proposal.bytes();
+    return state.proposals.size();
+  });
+}
+
+std::vector<Call> Inbox::take_calls() {
+  return state_.with([&](State& state) {
+    state.woken = false;
+    state.calls_by_kind = {};
+    std::vector<Call> taken = std::exchange(state.calls, {});
+    // Readers often call again. A growing vector would move each of their calls.
+    if (taken.size() > 1) state.calls.reserve(std::min(taken.size(), kReservedCallsMax));
+    return taken;
+  });
+}
+
+Inbox::Held Inbox::held() const {
+  return state_.with([](const State& state) {
+    return Held{.proposals = state.proposals.size(),
+                .bytes = state.proposal_bytes,
+                .calls = state.calls.size()};
+  });
+}
+
+void Inbox::close() {
+  state_.with([](State& state) { state.closed = true; });
+}
+
+std::size_t Inbox::limit_of(const Call& call) const { return std::visit(LimitOf{limits_}, call); }
+
+}  // namespace proa::driver

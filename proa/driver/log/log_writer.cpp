@@ -1,0 +1,208 @@
+#include "proa/driver/log/log_writer.hpp"
+
+#include <utility>
+
+#include "proa/core/limits.hpp"
+#include "proa/driver/log/hard_state.hpp"
+#include "proa/driver/turn/log.hpp"
+
+namespace proa::driver {
+namespace {
+
+/// Waiting appends are joined up to this many bytes.
+constexpr std::size_t kJoinedBytesMax = std::size_t{8} << 20;
+/// The store prepares segments at the latest after this many written bytes.
+constexpr std::size_t kPrepareEvery = std::size_t{1} << 20;
+
+}  // namespace
+
+struct LogWriter::Job {
+  std::shared_ptr<const DiskParts> parts = {};
+  core::Ticket ticket = {};
+  std::optional<HardState> hard_state = {};
+  LogBatch batch = {};
+  Origin origin = {};
+  bool begins_log = false;
+  Instant begun = {};
+  Duration took = {};  ///< on the lane
+  Result<void> result = {};
+
+  bool changes_log() const {
+    return batch.truncate_from || batch.restart_after || !batch.entries.empty();
+  }
+
+  /// On the log lane.
+  void carry_out() {
+    const Instant start = parts->runtime->now();
+    result = store();
+    took = parts->runtime->now() - start;
+  }
+
+  /// Saves the hard state first: the log must not hold entries of a term that is not saved.
+  Result<void> store() const {
+    if (hard_state) PROA_TRY(save(*parts->stable, *hard_state));
+    if (changes_log()) PROA_TRY(parts->logs->write(batch));
+    if (begins_log) PROA_TRY(note_log(*parts->stable));
+    if (parts->probe != nullptr) parts->probe->persisted(hard_state, batch);
+    return {};
+  }
+};
+
+LogWriter::LogWriter(DiskParts parts, Surroundings around)
+    : log_is_untouched_(parts.log_is_untouched),
+      parts_(std::make_shared<const DiskParts>(std::move(parts))),
+      around_(around),
+      slow_writes_(parts_->logger, parts_->election_timeout) {
+  report_size();
+  prepare();
+}
+
+/// A hard state replaces one that still waits alone, so that elections do not fill the queue of a
+/// disk that hangs. The later ticket stands for both.
+void LogWriter::add(core::Write write, EntryView entries, Origin origin) {
+  if (write.hard_state && !waiting_.empty() && !waiting_.back()->changes_log()) waiting_.pop_back();
+  waiting_.push_back(std::make_shared<Job>(Job{.parts = parts_,
+                                               .ticket = write.ticket,
+                                               .hard_state = std::move(write.hard_state),
+                                               .batch = {.truncate_from = write.truncate_from,
+                                                         .restart_after = write.restart_after,
+                                                         .entries = std::move(entries),
+                                                         .commit_hint = write.commit_hint},
+                                               .origin = origin}));
+}
+
+/// Two writes may be joined if the later one only appends. Neither is acknowledged before the sync.
+bool LogWriter::joins(const Job& earlier, const Job& later) {
+  const std::size_t bytes =
+      earlier.batch.entries.encoded_bytes() + later.batch.entries.encoded_bytes();
+  return !later.hard_state && !later.batch.truncate_from && !later.batch.restart_after &&
+         bytes <= kJoinedBytesMax;
+}
+
+void LogWriter::start_next() {
+  if (running_ != nullptr || failed_ || waiting_.empty()) return;
+  std::shared_ptr<Job> job = std::move(waiting_.front());
+  waiting_.pop_front();
+  while (!waiting_.empty() && joins(*job, *waiting_.front())) {
+    job->batch.entries.append(waiting_.front()->batch.entries);
+    job->batch.commit_hint = waiting_.front()->batch.commit_hint;
+    job->ticket = waiting_.front()->ticket;
+    waiting_.pop_front();
+  }
+  running_ = job;
+  run(std::move(job));
+}
+
+bool LogWriter::is_large(const Job& job) const {
+  if (!job.origin.leads) return false;
+  const std::size_t bytes = job.batch.entries.encoded_bytes();
+  return bytes >= parts_->sizes.large_write_bytes ||
+         (bytes >= parts_->sizes.large_slow_write_bytes && reads_.writes_are_slow());
+}
+
+void LogWriter::start_if_large() {
+  if (!waiting_.empty() && is_large(*waiting_.front())) start_next();
+}
+
+void LogWriter::run(std::shared_ptr<Job> job) {
+  job->begins_log = job->changes_log() && std::exchange(log_is_untouched_, false);
+  job->begun = parts_->runtime->now();
+  const std::size_t bytes = job->batch.entries.encoded_bytes();
+  if (core::kWriteBytesPerLimit <= bytes) around_.turn.step(core::LargeWriteBegun{bytes});
+  const bool delays_callers =
+      reads_.write_delays_reads(job->begun) || (job->origin.may_lag && reads_.writes_are_slow());
+  const bool is_short = !is_large(*job) && !delays_callers && parts_->logs->ready_for(bytes);
+  Fn<void()> task = lifetime_.task<&LogWriter::finished>(this, std::move(job));
+  is_short ? around_.log_lane.post_short(std::move(task)) : around_.log_lane.post(std::move(task));
+}
+
+void LogWriter::finished(const Job& job) {
+  running_ = nullptr;
+  if (!job.result) return failed(job.result.error());
+  report(job);
+  reads_.on_written(job.took);
+  const std::size_t bytes = job.batch.entries.encoded_bytes();
+  slow_writes_.note({.begun = job.begun, .ended = parts_->runtime->now(), .bytes = bytes},
+                    *parts_->logs);
+  prepare_if_needed(kWriteBytesMin + bytes);
+  around_.turn.step(core::Persisted{job.ticket});
+}
+
+void LogWriter::report(const Job& job) {
+  MetricsSink& metrics = *parts_->metrics;
+  metrics.add_time(metric::kSyncTime, job.took);
+  const EntryView& entries = job.batch.entries;
+  if (entries.empty()) return;
+  metrics.add_time(job.origin.leads ? metric::kDispatchLog : metric::kRpcStoreLogs, job.took);
+  if (job.origin.leads) metrics.set_gauge(metric::kDispatchNumLogs, metric_value(entries.size()));
+  metrics.increment(metric::kLogWritten, metric_value(entries.encoded_bytes()));
+  report_size();
+}
+
+void LogWriter::report_size() {
+  parts_->metrics->set_gauge(metric::kLogBytes, metric_value(parts_->logs->bytes()));
+}
+
+void LogWriter::failed(Error error) {
+  if (std::exchange(failed_, true)) return;
+  waiting_.clear();
+  around_.turn.stop_after(std::move(error));
+}
+
+void LogWriter::note_end(LogPosition durable) {
+  if (lifetime_.has_ended() || durable.index == LogIndex{}) return;
+  around_.log_lane.post([parts = parts_, before = running_, durable] {
+    if (before != nullptr && !before->result) return;
+    const Result<void> noted = note_log_end(*parts->stable, durable);
+    if (noted) return;
+    log(*parts->logger, LogLevel::warn,
+        "cannot note where the log ends, so the next start cannot tell damage there from an "
+        "interrupted write; check the disk: " +
+            to_string(noted.error()));
+  });
+}
+
+void LogWriter::truncate_prefix(LogIndex last_removed) {
+  const auto took = std::make_shared<Duration>();
+  around_.log_lane.post(lane_task(
+      parts_->runtime,
+      [runtime = parts_->runtime, logs = parts_->logs, last_removed, took] {
+        const Instant begun = runtime->now();
+        Result<void> removed = logs->truncate_prefix(last_removed);
+        *took = runtime->now() - begun;
+        return removed;
+      },
+      lifetime_.guard([this, took](Result<void> removed) {
+        removed ? on_truncated(*took) : failed(std::move(removed).error());
+      })));
+}
+
+void LogWriter::on_truncated(Duration took) {
+  parts_->metrics->add_time(metric::kCompactLogs, took);
+  report_size();
+  prepare();
+}
+
+/// Waking the thread of the lane takes time, so a follower's acknowledgement leaves first.
+void LogWriter::prepare_if_needed(std::size_t written) {
+  written_since_prepared_ += written;
+  if (written_since_prepared_ >= kPrepareEvery || !parts_->logs->ready_for(kInlineWriteMax - 1)) {
+    around_.turn.at_turn_end(lifetime_.guard([this] { prepare(); }));
+  }
+}
+
+/// Prepares in small steps, so that other tasks of the snapshot lane run in between. A stop waits
+/// for the next step, which therefore must not wait for the snapshots of other nodes.
+void LogWriter::prepare() {
+  if (std::exchange(preparing_, true)) return;
+  written_since_prepared_ = 0;
+  around_.snapshot_lane.post_marker(lane_task(
+      parts_->runtime, [logs = parts_->logs] { return logs->prepare(); },
+      lifetime_.guard([this](Result<bool> more) {
+        preparing_ = false;
+        if (!more) return failed(std::move(more).error());
+        if (*more) prepare();
+      })));
+}
+
+}  // namespace proa::driver

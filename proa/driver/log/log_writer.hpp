@@ -1,0 +1,94 @@
+#pragma once
+
+#include <deque>
+#include <memory>
+
+#include "proa/base/metrics.hpp"
+#include "proa/core/effects.hpp"
+#include "proa/driver/log/read_load.hpp"
+#include "proa/driver/log/slow_writes.hpp"
+#include "proa/driver/turn/lane_task.hpp"
+#include "proa/driver/turn/probe.hpp"
+#include "proa/driver/turn/turn.hpp"
+#include "proa/port/log_store.hpp"
+#include "proa/port/stable_store.hpp"
+
+namespace proa::driver {
+
+/// Even a small write takes a whole block of the disk.
+constexpr std::size_t kWriteBytesMin = 4096;
+
+struct DiskParts {
+  std::shared_ptr<Runtime> runtime = {};
+  std::shared_ptr<LogStore> logs = {};
+  std::shared_ptr<StableStore> stable = {};
+  std::shared_ptr<Probe> probe = {};  ///< may be absent
+  std::shared_ptr<Logger> logger = {};
+  Duration election_timeout = {};
+  bool log_is_untouched = false;  ///< nothing was ever written to it
+  RoundSizes sizes = {};
+  std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
+};
+
+/// Carries out the core's writes on the log lane, one after another, each synced before the next
+/// begins. Appends that wait meanwhile are joined into one write with one sync. After a failure it
+/// writes nothing more. Threads: the loop.
+class LogWriter {
+ public:
+  /// All of these must outlive the writer.
+  struct Surroundings {
+    LaneExecutor& log_lane;
+    LaneExecutor& snapshot_lane;  ///< prepares segments before they are needed
+    Turn& turn;
+  };
+  LogWriter(DiskParts parts, Surroundings around);
+
+  struct Origin {
+    bool leads = false;    ///< the entries are those of this server as the leader
+    bool may_lag = false;  ///< their callers do not wait for this write
+  };
+  void add(core::Write write, EntryView entries, Origin origin);
+  /// Starts the next write if one waits and none is running. The write may run inline.
+  void start_next();
+  /// The same, but only a large write of a leader, which never runs inline.
+  void start_if_large();
+  /// Removes the log up to `last_removed`, then prepares the freed segments for later writes.
+  void truncate_prefix(LogIndex last_removed);
+  void reload(const ReloadableConfig& config) {
+    slow_writes_.set_election_timeout(config.election_timeout);
+  }
+  /// Notes the last entry that the next start must find, unless the writer has stopped or its
+  /// running write fails.
+  void note_end(LogPosition durable);
+  /// Tasks that are on the lanes still run, but their ends start no further ones.
+  void stop() { lifetime_.end(); }
+  std::size_t waiting() const { return waiting_.size(); }
+  ReadLoad& reads() { return reads_; }
+
+ private:
+  struct Job;
+  static bool joins(const Job& earlier, const Job& later);
+  bool is_large(const Job& job) const;
+  void run(std::shared_ptr<Job> job);
+  void finished(const Job& job);
+  void on_truncated(Duration took);
+  void failed(Error error);
+  void report(const Job& job);
+  void report_size();
+  void prepare_if_needed(std::size_t written);
+  void prepare();
+
+  bool log_is_untouched_;
+  std::shared_ptr<const DiskParts> parts_;  ///< tasks of the lane share it
+  Surroundings around_;
+  SlowWrites slow_writes_;
+  ReadLoad reads_;
+  std::deque<std::shared_ptr<Job>> waiting_;
+  std::shared_ptr<const Job> running_;
+  std::size_t written_since_prepared_ = 0;
+  bool preparing_ = false;
+  bool failed_ = false;
+  Lifetime lifetime_;
+};
+
+}  // namespace proa::driver

@@ -1,0 +1,317 @@
+#include "proa/driver/peers/peer_link.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "proa/base/assert.hpp"
+#include "proa/driver/log/read_entries.hpp"
+#include "proa/driver/peers/header_check.hpp"
+#include "proa/driver/turn/lane_task.hpp"
+#include "proa/driver/turn/log.hpp"
+
+namespace proa::driver {
+namespace {
+
+/// A transport may pass on the peer's own error code.
+bool is_refusal(const Error& error) {
+  return error.code != Errc::peer_unreachable && error.code != Errc::snapshot_not_found;
+}
+
+}  // namespace
+
+PeerLink::PeerLink(PeerLinkParts parts, Surroundings around, const Server& server,
+                   std::unique_ptr<Peer> peer)
+    : parts_(std::move(parts)),
+      around_(around),
+      id_(server.id),
+      address_(server.address),
+      peer_(std::move(peer)) {}
+
+void PeerLink::send(core::SendRequest request) {
+  request.what.sent_at = parts_.runtime->now();
+  if (!transmit(Channel::control, std::move(request.message), {.sent = request.what})) {
+    step_failure(request.what);
+  }
+}
+
+bool PeerLink::transmit(Channel channel, Request request, Outstanding outstanding) {
+  header_of(request) = header();
+  Respond done = [weak = weak_from_this(), channel](Result<Reply> reply) {
+    if (const auto self = weak.lock()) self->on_reply(channel, std::move(reply));
+  };
+  if (!peer_->send(channel, request, done)) return false;
+  this->outstanding(channel).push_back(std::move(outstanding));
+  return true;
+}
+
+/// Replies and failures come in the order of the requests.
+void PeerLink::on_reply(Channel channel, Result<Reply> reply) {
+  if (peer_ == nullptr) return;  // close() has stepped the failure
+  const bool done_runs_once_and_after_send = !outstanding(channel).empty();  // see Peer::send
+  PROA_ASSERT(done_runs_once_and_after_send);
+  const Outstanding request = std::move(outstanding(channel).front());
+  outstanding(channel).pop_front();
+  if (request.ends_burst) on_burst_end();
+  const bool is_other_cluster =
+      reply && is_in_other_cluster(header_of(*reply), {.id = id_, .address = address_},
+                                   around_.core.cluster());
+  if (!check(reply)) peer_->drop_connection(channel);
+  if (!reply) return step_failure(request.sent, is_refusal(reply.error()), is_other_cluster);
+  measure(request.sent);
+  step_reply(request.sent, *std::move(reply));
+}
+
+/// A server that the configuration names by its address, as old versions of hashicorp/raft do, may
+/// have another id itself.
+MessageHeader PeerLink::header() const {
+  const bool has_id = id_.value != address_.value;
+  return {.cluster = around_.core.cluster(), .server = has_id ? id_ : ServerId{}};
+}
+
+/// Makes a reply of another server or cluster an error. Logs the first refusal after a success:
+/// requests are repeated many times a second. False: the server there refuses requests, or it is
+/// another one.
+bool PeerLink::check(Result<Reply>& reply) {
+  if (reply) {
+    const Server peer{.id = id_, .address = address_};
+    const Result<void> checked = check_reply(header_of(*reply), peer, around_.core.cluster());
+    if (!checked) reply = fail(checked.error());
+  }
+  const bool refuses = !reply && reply.error().code == Errc::protocol_error;
+  if (refuses && !refuses_) {
+    log(*parts_.logger, LogLevel::warn,
+        "requests to " + id_.value + " fail: " + reply.error().detail);
+  }
+  if (reply || refuses) refuses_ = refuses;
+  return !refuses;
+}
+
+void PeerLink::measure(const core::Sent& sent) {
+  last_reply_ = parts_.runtime->now();
+  const Duration took = last_reply_ - sent.sent_at;
+  const std::array labels{MetricLabel{.name = metric::kPeerId, .value = id_.value}};
+  if (sent.kind == core::SentKind::heartbeat) {
+    parts_.metrics->add_time(metric::kReplicationHeartbeat, took, labels);
+  }
+  if (sent.kind != core::SentKind::append) return;
+  parts_.metrics->add_time(metric::kReplicationRpc, took, labels);
+  if (const std::uint64_t entries = sent.last.value - sent.prev.index.value; entries > 0) {
+    parts_.metrics->increment(metric::kReplicationLogs, metric_value(entries), labels);
+  }
+}
+
+void PeerLink::step_reply(const core::Sent& sent, Reply reply) {
+  std::visit(
+      [&]<class M>(M& message) {
+        around_.turn.step(
+            core::Replied<M>{.from = id_, .what = sent, .message = std::move(message)});
+      },
+      reply);
+}
+
+void PeerLink::step_failure(const core::Sent& sent, bool is_refused, bool is_other_cluster) {
+  around_.turn.step(core::RequestFailed{
+      .to = id_, .what = sent, .is_other_cluster = is_other_cluster, .is_refused = is_refused});
+}
+
+void PeerLink::append(const core::SendEntries& entries) {
+  waits_for_room_.reset();  // both are of an earlier generation
+  reads_.reset();
+  const std::optional<EntryView> cached = around_.log_cache.view(entries.entries);
+  const bool is_read = unsent_.first_index() == entries.entries.first &&
+                       unsent_.last_index() <= entries.entries.last;
+  if (!is_read) unsent_ = {};
+  if (!may_send_burst(cached)) {
+    waits_for_room_ = entries.generation;  // until a burst is answered
+    return;
+  }
+  if (!cached) return is_read ? send_unsent(entries) : read(entries);
+  send_burst(entries, *cached);
+}
+
+/// While rounds overlap, a peer gets more bursts if it keeps pace: the earlier ones are under way.
+bool PeerLink::may_send_burst(const std::optional<EntryView>& cached) {
+  const bool catches_up = !cached || cached->encoded_bytes() >= kLargeBurstBytes;
+  if (bursts_ < (catches_up ? kCatchUpBurstsMax : kBurstsMax)) return true;
+  if (!cached || bursts_ >= kDistantBurstsMax) return false;
+  if (around_.core.distant_round_trip() == Duration{}) return false;
+  const Duration waited = parts_.runtime->now() - outstanding(Channel::append).front().sent.sent_at;
+  return waited < 2 * around_.core.round_trip_to(id_);
+}
+
+void PeerLink::send_unsent(const core::SendEntries& entries) {
+  const EntryView view = std::exchange(unsent_, {});
+  unsent_ = view.sub({.first = next(send_burst(entries, view)), .last = view.last_index()});
+}
+
+/// Sends as many requests as the peer's window has room for. Returns the index before the rest.
+LogIndex PeerLink::send_burst(const core::SendEntries& entries, const EntryView& view) {
+  LogPosition sent_up_to = entries.prev;
+  std::size_t requests = 0;
+  while (requests == 0 || (!entries.is_probe && sent_up_to.index < view.last_index())) {
+    const LogIndex most = std::min(view.last_index(), sent_up_to.index + parts_.append_entries_max);
+    EntryView part = view.sub({.first = next(sent_up_to.index), .last = most})
+                         .prefix(SIZE_MAX, parts_.append_bytes_max);
+    const LogPosition last =
+        part.empty() ? sent_up_to
+                     : LogPosition{.term = part.back().term, .index = part.last_index()};
+    if (!transmit_append(entries, sent_up_to, std::move(part), last)) break;
+    ++requests;
+    sent_up_to = last;
+  }
+  if (requests == 0) {
+    wait_for_room(entries.generation);
+    return sent_up_to.index;
+  }
+  // A transport may have completed the requests during a later call of send.
+  auto& open = outstanding(Channel::append);
+  if (!open.empty() && (sent_up_to != entries.prev || open.size() > kEmptyAppendsMax)) {
+    open.back().ends_burst = true;
+    ++bursts_;
+  }
+  around_.turn.step(
+      core::EntriesSent{.to = id_, .generation = entries.generation, .last = sent_up_to.index});
+  if (sent_up_to.index < entries.entries.last) around_.turn.request_turn();
+  return sent_up_to.index;
+}
+
+bool PeerLink::transmit_append(const core::SendEntries& entries, LogPosition previous_entry,
+                               EntryView part, LogPosition last) {
+  const core::Sent sent{.term = entries.term,
+                        .prev = previous_entry,
+                        .last = last.index,
+                        .generation = entries.generation,
+                        .round = entries.round,
+                        .sent_at = parts_.runtime->now()};
+  return transmit(Channel::append,
+                  AppendEntriesRequest{.term = entries.term,
+                                       .leader = parts_.self,
+                                       .prev_log = previous_entry,
+                                       .entries = std::move(part),
+                                       .leader_commit = entries.commit},
+                  {.sent = sent});
+}
+
+void PeerLink::read(const core::SendEntries& entries) {
+  reads_ = entries.generation;
+  const LogIndex in_memory = around_.log_cache.first_index();
+  IndexRange range = entries.entries;
+  if (range.first < in_memory) range.last = std::min(range.last, previous(in_memory));
+  range.last = std::min(range.last, entries.prev.index + kReadEntriesMax);
+  const std::size_t bytes_max =
+      entries.is_probe ? parts_.append_bytes_max : std::max(parts_.append_bytes_max, kReadBytesMax);
+  around_.reader_lane.post(lane_task(
+      parts_.runtime,
+      [logs = parts_.logs, range, bytes_max] { return read_entries(*logs, range, bytes_max); },
+      [weak = weak_from_this(), entries](Result<EntryView> view) {
+        if (const auto self = weak.lock()) self->on_read(entries, std::move(view));
+      }));
+}
+
+/// Ignores entries that were read for an earlier generation, or before leadership was lost.
+void PeerLink::on_read(const core::SendEntries& entries, Result<EntryView> view) {
+  if (peer_ == nullptr || reads_ != entries.generation) return;
+  reads_.reset();
+  if (view) {
+    unsent_ = *std::move(view);
+    return send_unsent(entries);
+  }
+  if (view.error().code != Errc::log_not_found) {
+    return around_.turn.stop_after(std::move(view).error());
+  }
+  around_.turn.step(core::EntriesUnavailable{.to = id_, .generation = entries.generation});
+}
+
+void PeerLink::on_burst_end() {
+  PROA_ASSERT(bursts_ > 0);
+  --bursts_;
+  retry_append();
+}
+
+/// The append is tried again when a burst is answered or the peer's window has room.
+void PeerLink::wait_for_room(core::Generation generation) {
+  waits_for_room_ = generation;
+  if (std::exchange(asked_for_room_, true)) return;
+  peer_->when_writable(Channel::append, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->asked_for_room_ = false;
+    self->retry_append();
+  });
+}
+
+void PeerLink::retry_append() {
+  if (peer_ == nullptr || !waits_for_room_) return;
+  around_.turn.step(
+      core::PeerWritable{.to = id_, .generation = *std::exchange(waits_for_room_, std::nullopt)});
+}
+
+void PeerLink::send_snapshot(const core::SendSnapshot& snapshot) {
+  unsent_ = {};
+  snapshot_sender_ = std::make_shared<SnapshotSender>(
+      SnapshotSenderParts{.runtime = parts_.runtime,
+                          .snapshots = parts_.snapshots,
+                          .logger = parts_.logger,
+                          .self = parts_.self,
+                          .header = header(),
+                          .checks_first = checks_snapshot_first_},
+      SnapshotSender::Lanes{.snapshot = around_.snapshot_lane, .reader = around_.reader_lane});
+  snapshot_sender_->start(*peer_, snapshot,
+                          [weak = weak_from_this()](const core::Sent& sent, Result<Reply> reply) {
+                            const auto self = weak.lock();
+                            if (self == nullptr || self->peer_ == nullptr) return;
+                            self->snapshot_sender_.reset();
+                            self->check(reply);
+                            if (reply) {
+                              self->checks_snapshot_first_ = false;
+                              self->measure_snapshot(sent);
+                              return self->step_reply(sent, *std::move(reply));
+                            }
+                            if (reply.error().code == Errc::snapshot_not_found) {
+                              self->checks_snapshot_first_ = true;
+                              self->around_.snapshot_taker.replace_newest();
+                            }
+                            self->step_failure(sent, is_refusal(reply.error()));
+                          });
+}
+
+void PeerLink::measure_snapshot(const core::Sent& sent) {
+  const std::array labels{MetricLabel{.name = metric::kPeerId, .value = id_.value}};
+  parts_.metrics->add_time(metric::kReplicationInstallSnapshot,
+                           parts_.runtime->now() - sent.sent_at, labels);
+}
+
+void PeerLink::stop_replication() {
+  waits_for_room_.reset();
+  reads_.reset();
+  unsent_ = {};
+  snapshot_sender_.reset();
+}
+
+bool PeerLink::is_idle() const {
+  const bool all_answered = std::all_of(outstanding_.begin(), outstanding_.end(),
+                                        [](const auto& channel) { return channel.empty(); });
+  return all_answered && !reads_ && snapshot_sender_ == nullptr;
+}
+
+std::size_t PeerLink::unanswered() const {
+  std::size_t sum = 0;
+  for (const auto& channel : outstanding_)
+    sum += channel.size();
+  return sum;
+}
+
+void PeerLink::close() {
+  if (peer_ == nullptr) return;
+  const auto self = shared_from_this();
+  const std::unique_ptr<Peer> closing = std::exchange(peer_, nullptr);
+  if (const auto sender = std::exchange(snapshot_sender_, nullptr)) step_failure(sender->sent());
+  for (auto& channel : outstanding_) {
+    for (const Outstanding& request : std::exchange(channel, {})) {
+      // A failed heartbeat would make the server unreachable also at its new address.
+      if (request.sent.kind != core::SentKind::heartbeat) step_failure(request.sent);
+    }
+  }
+}
+
+}  // namespace proa::driver

@@ -1,0 +1,123 @@
+#pragma once
+
+#include <array>
+#include <deque>
+#include <memory>
+#include <optional>
+
+#include "proa/base/metrics.hpp"
+#include "proa/core/consensus.hpp"
+#include "proa/driver/log/log_cache.hpp"
+#include "proa/driver/rounds/proposal_batcher.hpp"
+#include "proa/driver/snapshots/snapshot_sender.hpp"
+#include "proa/driver/snapshots/snapshot_taker.hpp"
+#include "proa/driver/turn/turn.hpp"
+#include "proa/port/log_store.hpp"
+#include "proa/port/transport.hpp"
+
+namespace proa::driver {
+
+struct PeerLinkParts {
+  std::shared_ptr<Runtime> runtime = {};
+  std::shared_ptr<LogStore> logs = {};
+  std::shared_ptr<SnapshotStore> snapshots = {};
+  std::shared_ptr<Logger> logger = {};
+  Sender self = {};
+  std::size_t append_entries_max = 1024;
+  std::size_t append_bytes_max = std::size_t{1} << 20;
+  std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
+};
+
+/// Sends requests, entries and snapshots to one other server and steps its replies. Entries come
+/// from the log cache, or the reader lane reads them from the log if the peer lags behind the
+/// cache. Threads: the loop.
+class PeerLink : public std::enable_shared_from_this<PeerLink> {
+ public:
+  /// A burst is a run of AppendEntries requests sent in one go. At most this many wait for their
+  /// replies; later entries wait, and are then sent together.
+  static constexpr std::size_t kBurstsMax = 2;
+  /// The same for distant servers: the open rounds, and after each a request with its commit.
+  static constexpr std::size_t kDistantBurstsMax = 2 * ProposalBatcher::kOpenRoundsMax;
+  /// The same for a peer that catches up: its next entries are only in the log, or have
+  /// kLargeBurstBytes. It needs more for each sync than the others, so these must fill its window.
+  static constexpr std::size_t kCatchUpBurstsMax = 8;
+  static constexpr std::size_t kLargeBurstBytes = std::size_t{1} << 20;
+  /// A read of the log takes about as many turns as a round, so it must be larger than a round.
+  static constexpr std::size_t kReadBytesMax = std::size_t{4} << 20;
+  static constexpr std::size_t kReadEntriesMax = 16384;  ///< limits the memory of small entries
+  /// Up to this many open requests, one without entries is no burst. A distant peer has several of
+  /// them open at any time, and entries must not wait for those.
+  static constexpr std::size_t kEmptyAppendsMax = 8;
+
+  /// All of these must outlive the link.
+  struct Surroundings {
+    const core::Consensus& core;
+    const LogCache& log_cache;
+    LaneExecutor& reader_lane;
+    LaneExecutor& snapshot_lane;
+    SnapshotTaker& snapshot_taker;
+    Turn& turn;
+  };
+  PeerLink(PeerLinkParts parts, Surroundings around, const Server& server,
+           std::unique_ptr<Peer> peer);
+
+  const ServerAddress& address() const { return address_; }
+  void send(core::SendRequest request);
+  void append(const core::SendEntries& entries);
+  /// Replaces a transfer that is still running.
+  void send_snapshot(const core::SendSnapshot& snapshot);
+  /// This server leads no more: drops waiting entries and cancels a running snapshot transfer.
+  void stop_replication();
+  /// No request waits for its reply, and no entries are being read.
+  bool is_idle() const;
+  std::size_t unanswered() const;  ///< requests, without snapshots
+  Instant last_reply() const { return last_reply_; }
+  /// Closes the connections. Steps a failure for each request without a reply.
+  void close();
+
+ private:
+  struct Outstanding {
+    core::Sent sent = {};
+    bool ends_burst = false;
+  };
+  bool transmit(Channel channel, Request request, Outstanding outstanding);
+  MessageHeader header() const;
+  bool check(Result<Reply>& reply);
+  void on_reply(Channel channel, Result<Reply> reply);
+  void measure(const core::Sent& sent);
+  void measure_snapshot(const core::Sent& sent);
+  void step_reply(const core::Sent& sent, Reply reply);
+  void step_failure(const core::Sent& sent, bool is_refused = false, bool is_other_cluster = false);
+  void on_burst_end();
+  LogIndex send_burst(const core::SendEntries& entries, const EntryView& view);
+  void send_unsent(const core::SendEntries& entries);
+  bool transmit_append(const core::SendEntries& entries, LogPosition previous_entry, EntryView part,
+                       LogPosition last);
+  void read(const core::SendEntries& entries);
+  void on_read(const core::SendEntries& entries, Result<EntryView> view);
+  bool may_send_burst(const std::optional<EntryView>& cached);
+  void wait_for_room(core::Generation generation);
+  void retry_append();
+  std::deque<Outstanding>& outstanding(Channel channel) {
+    return outstanding_[static_cast<std::size_t>(channel)];
+  }
+
+  PeerLinkParts parts_;
+  Surroundings around_;
+  ServerId id_;
+  ServerAddress address_;
+  std::unique_ptr<Peer> peer_;                       ///< nullptr once the link is closed
+  std::shared_ptr<SnapshotSender> snapshot_sender_;  ///< nullptr: no transfer is running
+  /// After damage. If no new snapshot can be stored, only this check leads to an older one.
+  bool checks_snapshot_first_ = false;
+  std::array<std::deque<Outstanding>, 3> outstanding_;
+  Instant last_reply_ = {};
+  std::size_t bursts_ = 0;                          ///< without all their replies
+  std::optional<core::Generation> waits_for_room_;  ///< an append of this generation
+  std::optional<core::Generation> reads_;           ///< the reader lane reads for this generation
+  EntryView unsent_ = {};  ///< read from the log; the window had no room for them
+  bool asked_for_room_ = false;
+  bool refuses_ = false;  ///< the last request was refused, and the reason is in the log
+};
+
+}  // namespace proa::driver

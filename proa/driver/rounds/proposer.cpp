@@ -1,0 +1,184 @@
+#include "proa/driver/rounds/proposer.hpp"
+
+#include <iterator>
+#include <span>
+#include <utility>
+
+#include "proa/base/assert.hpp"
+#include "proa/base/detail/prefetch.hpp"
+#include "proa/driver/turn/errors.hpp"
+#include "proa/driver/turn/log.hpp"
+#include "proa/wire/entry_codec.hpp"
+
+namespace proa::driver {
+
+Proposer::Proposer(ProposerParts parts, Surroundings around)
+    : parts_(std::move(parts)),
+      around_(around),
+      batcher_(parts_.sizes),
+      times_(parts_.metrics),
+      pause_(parts_.runtime, [this] { around_.turn.request_turn(); }) {}
+
+void Proposer::propose(Instant now) {
+  if (batcher_.open() > 0) {
+    const Inbox::Held waiting = parts_.inbox->held();
+    batcher_.set_round_trip(around_.core.distant_round_trip());
+    batcher_.on_committed(now, around_.core.commit_index(), waiting.proposals, waiting.bytes);
+    if (waiting.bytes >= parts_.sizes.round_bytes) batcher_.cancel_pause();
+  }
+  const std::size_t wanted = around_.core.leads() ? proposals_min(now) : 1;
+  const std::size_t left = parts_.inbox->take_proposals(
+      wanted, submitted_, batcher_.proposals_max(), parts_.sizes.round_bytes);
+  report_waiting(left);
+  batcher_.on_waiting(submitted_.size() + left);
+  if (left > 0 && !submitted_.empty()) around_.turn.request_turn();
+  taken_at_ = now;
+  if (!submitted_.empty()) pause_.disarm();
+  const bool may_begin_round = wanted != ProposalBatcher::kNoRound;
+  if (around_.forwarder != nullptr && may_begin_round) around_.forwarder->route(submitted_);
+  if (!submitted_.empty() && around_.core.leads() && !fits_on_disk())
+    return refuse_for_full_disk(now);
+  if (!submitted_.empty()) return step_proposals();
+  if (wanted > 1 && may_begin_round) pause_.arm(batcher_.pause());
+  if (const Instant overlap = batcher_.next_overlap(); now < overlap) pause_.arm(overlap);
+}
+
+bool Proposer::fits_on_disk() const {
+  std::uint64_t bytes = around_.log_cache.undurable_bytes();
+  for (const Proposal& proposal : submitted_)
+    bytes += wire::kEntryBytesMin + proposal.bytes();
+  return parts_.logs->has_space_for(bytes);
+}
+
+void Proposer::refuse_for_full_disk(Instant now) {
+  if (next_warning_at_ <= now) {
+    next_warning_at_ = now + std::chrono::minutes{1};
+    log(*parts_.logger, LogLevel::error,
+        "the disk is full, so this leader refuses commands; free space, or transfer the "
+        "leadership");
+  }
+  fail_all(std::exchange(submitted_, {}),
+           busy_error("the disk of the leader is full; reads are still answered"));
+}
+
+/// A majority can commit without this server's disk and state machine. While too much waits for
+/// them, new proposals stay in the inbox until that is full. The disk and the state machine request
+/// a turn when they complete something.
+std::size_t Proposer::proposals_min(Instant now) {
+  around_.log_cache.persisted(around_.core.durable_index());
+  const std::size_t undurable = around_.log_cache.undurable_bytes();
+  const bool is_full =
+      around_.callers.entries().size() >= parts_.requests_max || undurable >= parts_.bytes_max ||
+      (undurable >= parts_.sizes.undurable_bytes && around_.core.applies_before_sync());
+  return is_full ? ProposalBatcher::kNoRound : batcher_.proposals_min(now);
+}
+
+void Proposer::report_waiting(std::size_t proposals) {
+  if (std::exchange(reported_waiting_, proposals) == proposals) return;
+  parts_.metrics->set_gauge(metric::kInboxProposals, metric_value(proposals));
+}
+
+/// One step for each run of proposals of one kind.
+void Proposer::step_proposals() {
+  first_submitted_ = around_.callers.new_ids(submitted_.size());
+  const bool majority_first = parts_.majority_first && batcher_.sends_to_majority_first(taken_at_);
+  std::size_t begin = 0;
+  while (begin < submitted_.size()) {
+    const EntryKind kind = submitted_[begin].kind;
+    std::size_t end = begin + 1;
+    while (end < submitted_.size() && submitted_[end].kind == kind)
+      ++end;
+    parts_.metrics->increment(kind == EntryKind::barrier ? metric::kBarrier : metric::kApply,
+                              metric_value(end - begin));
+    around_.core.step(taken_at_, core::Proposed{.first = {first_submitted_.value + begin},
+                                                .count = static_cast<std::uint32_t>(end - begin),
+                                                .kind = kind,
+                                                .majority_first = majority_first});
+    begin = end;
+  }
+}
+
+/// nullptr: the id is not that of a proposal of this turn.
+Proposal* Proposer::submitted(core::ProposalId id) {
+  if (submitted_.empty() || id < first_submitted_) return nullptr;
+  const std::uint64_t position = id.value - first_submitted_.value;
+  return position < submitted_.size() ? &submitted_[position] : nullptr;
+}
+
+EntryView Proposer::encode(const core::OwnEntries& own) {
+  const WallTime appended_at = parts_.runtime->wall_clock();
+  const std::size_t first = encoded_.size();
+  for (std::uint32_t position = 0; position < own.count; ++position) {
+    prefetch_later_element(encoded_);
+    NewEntry& entry = encoded_.emplace_back(own.first + position, own.term, own.kind, appended_at);
+    const core::ProposalId id{own.first_proposal.value + position};
+    if (Proposal* proposal = submitted(id)) {
+      appended_bytes_ += proposal->bytes();
+      entry.data = std::move(proposal->data);
+      entry.extensions = std::move(proposal->extensions);
+      await(own, entry.index, std::move(proposal->waiter));
+      ++appended_;
+      continue;
+    }
+    if (own.configuration != nullptr) entry.data = wire::encode_configuration(*own.configuration);
+    if (own.cluster != ClusterId{}) entry.data = wire::encode_cluster(own.cluster);
+    around_.callers.entries().add(entry.index, entry.term, around_.callers.take_entry_waiter(id));
+  }
+  return EntryView{wire::encode_block(std::span{encoded_}.subspan(first))};
+}
+
+void Proposer::await(const core::OwnEntries& own, LogIndex index, Waiter waiter) {
+  if (!waits_for_place(waiter)) {
+    return around_.callers.entries().add(index, own.term, std::move(waiter));
+  }
+  around_.turn.at_turn_end([waiter = std::move(waiter), index, term = own.term]() mutable {
+    complete_waiter(waiter, Applied{.index = index, .term = term});
+  });
+}
+
+void Proposer::on_appended() {
+  if (appended_ == 0) return;
+  const Instant now = parts_.runtime->now();
+  const LogIndex last = previous(around_.log_cache.next_index());
+  parts_.metrics->add_sample(metric::kRoundEntries, metric_value(appended_));
+  times_.on_appended({.begun = taken_at_, .last = last}, now);
+  batcher_.on_round(now, std::exchange(appended_, 0), last, std::exchange(appended_bytes_, 0));
+}
+
+bool Proposer::refuse(const core::Completion& completion) {
+  if (submitted(completion.first) == nullptr) return false;
+  PROA_ASSERT(completion.error.has_value());  // accepted proposals are in the log
+  std::vector<Waiter> refused;
+  for (std::uint32_t position = 0; position < completion.count; ++position) {
+    Proposal& proposal = *submitted({completion.first.value + position});
+    if (!waits(proposal.waiter)) continue;
+    const bool waits_for_leader = around_.forwarder != nullptr &&
+                                  around_.forwarder->take_refused(proposal, *completion.error);
+    if (!waits_for_leader) refused.push_back(std::move(proposal.waiter));
+  }
+  if (refused.empty()) return true;
+  around_.turn.at_turn_end([refused = std::move(refused), error = *completion.error]() mutable {
+    for (Waiter& waiter : refused)
+      complete_waiter(waiter, fail(error));
+  });
+  return true;
+}
+
+void Proposer::stop(const Error& why) {
+  pause_.disarm();
+  std::vector<Proposal> refused = std::exchange(submitted_, {});
+  std::vector<Proposal> waiting;
+  parts_.inbox->take_proposals(1, waiting);
+  std::move(waiting.begin(), waiting.end(), std::back_inserter(refused));
+  fail_all(std::move(refused), why);
+}
+
+void Proposer::fail_all(std::vector<Proposal> proposals, const Error& why) {
+  around_.turn.at_turn_end([proposals = std::move(proposals), why]() mutable {
+    for (Proposal& proposal : proposals) {
+      if (waits(proposal.waiter)) complete_waiter(proposal.waiter, fail(why));
+    }
+  });
+}
+
+}  // namespace proa::driver

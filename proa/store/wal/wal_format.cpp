@@ -1,0 +1,133 @@
+#include "proa/store/wal/wal_format.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+#include "proa/base/checksum.hpp"
+#include "proa/base/detail/hex.hpp"
+
+namespace proa::store {
+namespace {
+
+constexpr std::size_t kSequenceDigits = 16;  // hexadecimal
+constexpr std::size_t kIndexDigits = 20;
+constexpr std::string_view kSuffix = ".wal";
+
+std::optional<std::uint64_t> parse(std::string_view text, int base) {
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, base);
+  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
+  return value;
+}
+
+constexpr std::size_t kChainedFields = 8;
+
+/// The fields that the chain value covers, as they are stored.
+std::array<std::byte, kChainedFields * sizeof(std::uint64_t)> chained(const BatchHeader& header) {
+  const std::array<std::uint64_t, kChainedFields> fields{static_cast<std::uint64_t>(header.kind),
+                                                         header.segment,
+                                                         header.batch,
+                                                         header.first_index.value,
+                                                         header.count,
+                                                         header.bytes,
+                                                         header.commit_hint.value,
+                                                         header.term_before.value};
+  std::array<std::byte, sizeof fields> bytes = {};
+  auto at = bytes.begin();
+  for (const std::uint64_t field : fields)
+    at = std::ranges::copy(little_endian(field), at).out;
+  return bytes;
+}
+
+}  // namespace
+
+std::uint32_t crc_seed(const SegmentHeader& segment) { return crc32c(little_endian(segment.salt)); }
+
+std::vector<std::byte> encode(const SegmentHeader& header) {
+  LittleEndianWriter writer = begin_header(kSegmentHeader, kSegmentHeaderBytes);
+  writer.put(header.sequence);
+  writer.put(header.first_index.value);
+  writer.put(header.first_batch);
+  writer.put(header.data_bytes);
+  writer.put(header.salt);
+  writer.put(header.block_bytes);
+  writer.put(header.previous_chain);
+  writer.put(std::uint64_t{0});
+  return end_header(std::move(writer));
+}
+
+std::optional<SegmentHeader> decode_segment_header(ByteView bytes) {
+  if (check_header(bytes, kSegmentHeader) != HeaderState::ok) return std::nullopt;
+  LittleEndianReader reader = fields_of(bytes);
+  SegmentHeader header;
+  header.sequence = reader.get<std::uint64_t>();
+  header.first_index.value = reader.get<std::uint64_t>();
+  header.first_batch = reader.get<std::uint64_t>();
+  header.data_bytes = reader.get<std::uint64_t>();
+  header.salt = reader.get<std::uint64_t>();
+  header.block_bytes = reader.get<std::uint32_t>();
+  header.previous_chain = reader.get<std::uint32_t>();
+  if (!reader.ok() || header.block_bytes < kBlockBytesMin) return std::nullopt;
+  if (header.block_bytes > kBlockBytesMax || header.block_bytes % kOffsetUnit != 0)
+    return std::nullopt;
+  if (header.sequence == 0 || header.sequence == UINT64_MAX) return std::nullopt;
+  if (header.data_bytes < header.first_batch_offset() + header.block_bytes) return std::nullopt;
+  return header;
+}
+
+std::vector<std::byte> encode(const BatchHeader& header, std::uint32_t seed) {
+  LittleEndianWriter writer = begin_header(kBatchHeader, kBatchHeaderBytes);
+  writer.put_bytes(chained(header));
+  writer.put(header.previous_chain);
+  writer.put(header.chain);
+  return end_header(std::move(writer), seed);
+}
+
+std::optional<BatchHeader> decode_batch_header(ByteView bytes, std::uint32_t seed) {
+  if (check_header(bytes, kBatchHeader, seed) != HeaderState::ok) return std::nullopt;
+  LittleEndianReader reader = fields_of(bytes);
+  BatchHeader header;
+  const auto kind = reader.get<std::uint64_t>();
+  header.segment = reader.get<std::uint64_t>();
+  header.batch = reader.get<std::uint64_t>();
+  header.first_index.value = reader.get<std::uint64_t>();
+  header.count = reader.get<std::uint64_t>();
+  header.bytes = reader.get<std::uint64_t>();
+  header.commit_hint.value = reader.get<std::uint64_t>();
+  header.term_before.value = reader.get<std::uint64_t>();
+  header.previous_chain = reader.get<std::uint32_t>();
+  header.chain = reader.get<std::uint32_t>();
+  if (!reader.ok() || kind < 1 || kind > 5) return std::nullopt;
+  header.kind = static_cast<BatchKind>(kind);
+  return header;
+}
+
+bool resembles_batch_of(ByteView bytes, std::uint64_t sequence) {
+  LittleEndianReader reader(bytes);
+  if (reader.get<std::uint32_t>() != kBatchHeader.magic) return false;
+  reader.get_bytes(12);  // format, size and kind
+  return reader.get<std::uint64_t>() == sequence && reader.ok();
+}
+
+std::uint32_t begin_chain(const BatchHeader& header) {
+  return crc32c(chained(header), header.previous_chain);
+}
+
+std::string segment_name(std::uint64_t sequence, LogIndex first_index) {
+  const std::string index = std::to_string(first_index.value);
+  return to_hex(sequence, kSequenceDigits) + "-" + std::string(kIndexDigits - index.size(), '0') +
+         index + std::string(kSuffix);
+}
+
+std::optional<SegmentName> parse_segment_name(const std::string& name) {
+  const std::string_view text = name;
+  if (text.size() != kSequenceDigits + 1 + kIndexDigits + kSuffix.size()) return std::nullopt;
+  if (!text.ends_with(kSuffix) || text[kSequenceDigits] != '-') return std::nullopt;
+  const auto sequence = parse(text.substr(0, kSequenceDigits), 16);
+  const auto index = parse(text.substr(kSequenceDigits + 1, kIndexDigits), 10);
+  if (!sequence || !index) return std::nullopt;
+  return SegmentName{.sequence = *sequence, .first_index = LogIndex{*index}};
+}
+
+}  // namespace proa::store
