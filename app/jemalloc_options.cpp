@@ -8,5 +8,8 @@
 // because a thread of the lanes can be idle for hours. Without oversize_threshold:0 it returns
 // blocks of 8 MiB at once, and each copy of a large value needs fresh pages. The environment
 // variable MALLOC_CONF wins.
+//
+// If vm.overcommit_memory is 2 or cannot be read, jemalloc makes a mapping of each freed range. The
+// process then gets no more memory at vm.max_map_count mappings.
 const char* malloc_conf =
     "background_thread:true,max_background_threads:1,dirty_decay_ms:1000,oversize_threshold:0";

@@ -11,4 +11,3 @@ proa_library(base
   SOURCES assert.cpp bytes.cpp error.cpp hex.cpp host_port.cpp ids.cpp time.cpp ${checksum}
   TESTS   base_test.cpp host_port_test.cpp metrics_test.cpp round_trip_test.cpp
   LINK    Boost::headers ${isal})
-proa_define_folders(metrics_test.cpp)

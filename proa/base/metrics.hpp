@@ -26,13 +26,14 @@ struct MetricInfo {
 };
 
 /// The metrics of a node. Those that begin with `raft.` have the names and meanings of
-/// hashicorp/raft.
+/// hashicorp/raft. tools/reference_pages makes docs/reference/metrics.md from these rows.
 namespace metric {
 
 using enum MetricKind;
 
 // Calls.
-inline constexpr MetricInfo kApply{"raft.apply", counter, "Commands taken from the inbox"};
+inline constexpr MetricInfo kApply{"raft.apply", counter,
+                                   "Commands taken from the inbox; each is one entry of the log"};
 inline constexpr MetricInfo kBarrier{"raft.barrier", counter, "Barriers taken from the inbox"};
 inline constexpr MetricInfo kVerifyLeader{"raft.verify_leader", counter, "Calls of verify_leader"};
 inline constexpr MetricInfo kRestore{"raft.restore", counter, "Calls of restore"};
@@ -111,19 +112,24 @@ inline constexpr MetricInfo kCompactLogs{"raft.compactLogs", time,
                                          "Time to remove old entries from the log"};
 
 // Load.
-inline constexpr MetricInfo kMainSaturation{"raft.thread.main.saturation", sample,
-                                            "Share of a second in which the loop was busy"};
-inline constexpr MetricInfo kFsmSaturation{"raft.thread.fsm.saturation", sample,
-                                           "Share of a second in which the state machine was busy"};
+inline constexpr MetricInfo kMainSaturation{
+    "raft.thread.main.saturation", sample,
+    "Share of a second in which the loop was busy, also with Redis clients. On your own io_context "
+    "only the work of Raft counts"};
+inline constexpr MetricInfo kFsmSaturation{
+    "raft.thread.fsm.saturation", sample,
+    "Share of a second in which the state machine was busy with commands, snapshots and queries"};
 
 // Proa's own.
 inline constexpr MetricInfo kWriteStage{
     "proa.write.stage_seconds", time,
-    "Time from the inbox until a round of commands was appended, synced here, committed, applied "
-    "and answered",
+    "Time from leaving the inbox until a round of commands reached a stage: append, sync (here), "
+    "commit, apply or answer. With a slow disk, later stages may come before sync",
     "stage"};
-inline constexpr MetricInfo kRoundEntries{"proa.write.round_entries", sample,
-                                          "Commands and barriers in one round"};
+inline constexpr MetricInfo kRoundEntries{
+    "proa.write.round_entries", sample,
+    "Commands and barriers in one round: the leader takes them from the inbox at once and writes "
+    "them with one sync"};
 inline constexpr MetricInfo kInboxProposals{"proa.inbox.proposals", gauge,
                                             "Commands and barriers that wait for the next round"};
 inline constexpr MetricInfo kSyncTime{"proa.log.sync_seconds", time,
@@ -149,7 +155,7 @@ inline constexpr MetricInfo kAppliedIndex{"proa.applied_index", gauge,
 
 }  // namespace metric
 
-/// All of them, in the order of docs/metrics.md.
+/// All of them.
 inline constexpr std::array kMetrics{
     metric::kApply,
     metric::kBarrier,

@@ -3,10 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
 #include <limits>
-#include <regex>
 #include <set>
 #include <string>
 #include <vector>
@@ -69,22 +66,6 @@ TEST(Metrics, OfProaSayTheirUnit) {
     EXPECT_EQ(metric.kind == MetricKind::time, metric.name.ends_with("_seconds")) << metric.name;
     EXPECT_EQ(metric.kind == MetricKind::counter, metric.name.ends_with("_total")) << metric.name;
   }
-}
-
-TEST(Metrics, StandInTheTableOfThePageInTheSameOrder) {
-  std::ifstream page{std::filesystem::path{PROA_SOURCE_DIR} / "docs/metrics.md"};
-  const std::regex row{R"(\| `((raft|proa)\.[\w.]+)` \| (\w+) \| .*)"};
-  std::vector<std::string> documented;
-  std::smatch found;
-  for (std::string line; std::getline(page, line);) {
-    if (std::regex_match(line, found, row)) documented.push_back(found.str(1) + " " + found.str(3));
-  }
-  std::vector<std::string> known;
-  for (const MetricInfo& metric : kMetrics) {
-    constexpr std::array kKinds{"counter", "gauge", "sample", "time"};
-    known.push_back(std::string{metric.name} + " " + kKinds[static_cast<std::size_t>(metric.kind)]);
-  }
-  EXPECT_EQ(documented, known);
 }
 
 TEST(Metrics, ShareIsBetween0And1) {

@@ -11,7 +11,9 @@
 namespace proa::server {
 
 /// Sends the state of this server to `proa backup` and takes that of `proa restore`, in pieces. One
-/// backup and one restore at a time; a new one ends the one before. Threads: the loop.
+/// backup and one restore at a time; a new one ends the one before. A restore holds the whole
+/// backup in memory. A backup has neither members nor the identity of a cluster, so a cluster that
+/// is restored from it cannot mix with the original one. Threads: the loop.
 class BackupService : public std::enable_shared_from_this<BackupService> {
  public:
   /// `raft` must outlive the service and its calls.

@@ -10,7 +10,7 @@
 
 namespace proa::server {
 
-/// Serves `/metrics`, `/livez` and `/readyz` (docs/metrics.md). Threads: any but a lane.
+/// Serves `/metrics`, `/livez` and `/readyz` (docs/server/operate.md). Threads: any but a lane.
 class HttpService {
  public:
   /// @param startup  what the server waits for until run()

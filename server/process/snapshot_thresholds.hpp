@@ -33,7 +33,8 @@ class AppliedSinceSnapshot {
 
 /// Sets the two thresholds of `config`, and how often the number of entries is checked. Thresholds
 /// that the settings leave open follow the size of the data: a few writes must not rewrite much
-/// data, and little data must not keep a long log.
+/// data, and little data must not keep a long log. `snapshot_entries` counts each command of a
+/// transaction or of CombinedWrites.
 void set_snapshot_thresholds(ReloadableConfig& config, const Settings& settings, StoredSizes sizes);
 
 }  // namespace proa::server

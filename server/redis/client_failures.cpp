@@ -5,7 +5,9 @@
 
 // What an error of the cluster means for the rest of a pipeline. go-redis sends a whole pipeline
 // again if its first reply is CLUSTERDOWN or TRYAGAIN, or if its replies take more than 5 s.
-// A write of the first attempt that is still executed would then happen twice.
+// A write of the first attempt that is still executed would then happen twice. So the first
+// command gets TIMEOUT instead, unless all later requests are taken and their writes refused. A
+// pipeline begins when the connection has no open request.
 
 namespace proa::server {
 namespace {

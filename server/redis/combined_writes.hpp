@@ -14,7 +14,12 @@ namespace proa::server {
 /// Consecutive writes of a pipeline that become one entry of the log. A read that the log orders
 /// counts as a write here, as in OpenWrites. Raft and a follower's call to the leader cost
 /// more for an entry than the store does for a write. The entry is a transaction, so the format of
-/// the log is the same. Threads: the loop.
+/// the log is the same.
+///
+/// Writes are combined only under load (RedisServerOptions::open_writes_to_combine). The reads that
+/// ClientConnection::move_reads_to_log puts before a write are combined at any load. Each command
+/// has its own reply, and a wrong value for one does not stop the others. An error of the cluster
+/// applies to all, as does a leader that lacks one of the commands. Threads: the loop.
 class CombinedWrites {
  public:
   /// An entry removes at least as many expired keys as its writes can give a deadline.

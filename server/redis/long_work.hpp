@@ -13,7 +13,9 @@ namespace proa::server {
 
 /// Limits the time that all connections spend on long work in one turn of the loop. Thousands of
 /// clients may ask for such work at once, and the heartbeats must leave in time. The connections
-/// beyond the limit go on in later turns, in the order in which they came. Threads: the loop.
+/// beyond the limit go on in later turns, in the order in which they came. A single command is not
+/// interrupted: one with a million arguments, or RESTORE of a large compressed dump, can cause an
+/// election if the timeouts are much shorter than the default. Threads: the loop.
 class LongWork : public std::enable_shared_from_this<LongWork> {
  public:
   /// While connections wait, a resumed one begins no step after so long.

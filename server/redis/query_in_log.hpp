@@ -7,7 +7,8 @@
 
 namespace proa::server {
 
-/// The query as a transaction of one step, so that it has a place in the log.
+/// The query as a transaction of one step, so that it has a place in the log. It then waits for the
+/// disks and fails when writes fail, and the server does not repeat it.
 inline SharedBytes encode_as_command(const kv::Query& query) {
   return kv::encode_command(kv::TransactionCommand{.steps = {kv::step_of(query)}});
 }

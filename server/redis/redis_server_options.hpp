@@ -16,14 +16,21 @@ struct RedisServerOptions {
   std::size_t clients_max = 10000;
   std::size_t commands_in_flight_max = 4096;  ///< accepted and not yet answered
   std::size_t bytes_in_flight_max = std::size_t{64} << 20;
-  std::size_t unsent_bytes_max = std::size_t{1}
-                                 << 20;  ///< encoded replies that the client has not read
+  /// Encoded replies that the client has not read. Reads exceed it by about as much again and two
+  /// replies. The replies to all accepted commands that go through the log are kept beyond it.
+  std::size_t unsent_bytes_max = std::size_t{1} << 20;
   resp::RequestLimits request = {};
   std::string version = "0.1.0";
   std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();
   /// Of data and clients. Beyond it, commands that need memory are refused; 0: no limit.
+  /// Keys, values, unexecuted commands and unread replies count. Replies to GET and MGET that wait
+  /// behind `unsent_bytes_max` do not, since they share their values with the keys. Nor do the
+  /// replies that a leader holds for a follower, or up to 12 MiB of buffers for each connection
+  /// with large requests. A transaction that has begun can exceed the limit.
   std::uint64_t memory_max = 0;
-  Duration idle_max = {};  ///< a client is disconnected after it; 0: never
+  /// A client that sends and reads nothing for so long is disconnected, also after QUIT; after a
+  /// long reply it may take twice as long. One that waits for its turn is not idle. 0: never.
+  Duration idle_max = {};
   Duration long_work_max = std::chrono::milliseconds{5};  ///< see LongWork and OpenWrites
   /// With fewer unanswered writes of all clients, each has an entry of its own; see CombinedWrites.
   std::size_t open_writes_to_combine = 64;

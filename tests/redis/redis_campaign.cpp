@@ -314,7 +314,8 @@ class Campaign {
   /// Also a key that was set and deleted again has changed, which the judge cannot see.
   void check_watched(const Operation& operation, Instant watched) {
     ++tally_.watched;
-    if (restores_ && restores_->may_have_run_since(watched)) return;  // see docs/redis.md
+    // WATCH may miss a restore (docs/server/redis.md).
+    if (restores_ && restores_->may_have_run_since(watched)) return;
     if (!history_.has_change(operation.key, watched, operation.called)) return;
     cluster_.invariants().violated("a transaction was executed although " + operation.key +
                                    " had changed since WATCH");
