@@ -59,7 +59,6 @@ endif()
 if(PROA_TESTS)
   find_package(GTest REQUIRED)                               # GTest::gtest_main, GTest::gmock
   find_package(rapidcheck REQUIRED)                          # rapidcheck, rapidcheck_gtest
-  find_package(benchmark REQUIRED)                           # benchmark::benchmark
   pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis)  # PkgConfig::hiredis
   include(GoogleTest)
 endif()

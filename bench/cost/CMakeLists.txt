@@ -1,5 +1,5 @@
 # What a write costs in figures that do not depend on the speed of the machine.
-set(cluster ${PROJECT_SOURCE_DIR}/bench/cluster)
+set(cluster ${PROJECT_SOURCE_DIR}/bench/library/cluster_load)
 proa_executable(write_costs
   LAYER   11
   DEPS    node runtime store transport

@@ -1,7 +1,6 @@
 // Counts what a write costs: bytes written to the disk, calls of the system, allocations. A fixed
 // number of rounds on three durable servers in this process; none of the figures is a time. Prints
 // one line of JSON for each number of clients. costs_test.py compares them with stored ones.
-// Config::majority_first is off, since it would lower the figures by how fast the machine is.
 
 #include <CLI/CLI.hpp>
 #include <boost/json.hpp>
@@ -12,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "bench/cluster/process.hpp"
-#include "bench/cluster/server.hpp"
 #include "bench/cost/counted_calls.hpp"
+#include "bench/library/cluster_load/process.hpp"
+#include "bench/library/cluster_load/server.hpp"
 
 namespace proa::bench {
 namespace {
@@ -99,8 +98,7 @@ Result<json::object> measure(const Arguments& arguments, std::size_t clients) {
                                                    .servers = configuration,
                                                    .data = arguments.data + "/" + id,
                                                    .leads = i == 1,
-                                                   .forwards = arguments.at_follower,
-                                                   .majority_first = false}));
+                                                   .forwards = arguments.at_follower}));
       servers.push_back(std::move(server));
     }
     RunningServer& leader = servers.back();
