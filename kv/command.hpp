@@ -166,8 +166,9 @@ Query query_of(const QueryStep& step);
 ///     transaction  number of steps; each step which command, in one byte, and what it has above,
 ///                  or 128 + QueryKind, number of keys, each key
 ///
-/// Version 2 is used only for commands that version 1 cannot express, so that servers that know
-/// only version 1 run until then. In it these differ, and the others are new:
+/// Version 2 is used only for commands that version 1 cannot express: the first one starts the
+/// time of the log, which a wrong clock can move ahead for good (store.hpp). In version 2 these
+/// differ, and the others are new:
 ///
 ///     set           flags (bits 0, 1, 3 when; bit 2 reply_old_value; bits 4-5 the kind of expiry;
 ///                   bit 6 reply_count), key, value, expiry, compare

@@ -104,12 +104,9 @@ void on_apply(const std::shared_ptr<ResponseSender>& responses, driver::Driver& 
   CallReader reader{body};
   driver::ForwardedCommand command{.term = {reader.u64()}};
   command.data = part_of(body, reader.bytes());
-  driver::FollowerSession from;
-  if (reader.left() > 0) {
-    from = {.follower = {reader.text()}, .session = reader.u64()};
-    command.number = reader.u64();
-    command.extensions = part_of(body, reader.bytes());
-  }
+  const driver::FollowerSession from{.follower = {reader.text()}, .session = reader.u64()};
+  command.number = reader.u64();
+  command.extensions = part_of(body, reader.bytes());
   if (auto whole = reader.finish("a forwarded command"); !whole) {
     return respond(refused(Errc::protocol_error, whole.error().detail));
   }
@@ -159,7 +156,7 @@ void on_read_index(driver::Driver& driver, const SharedBytes& body, Answer respo
   CallReader reader{body};
   const ServerId follower{reader.text()};
   const LogIndex committed{reader.u64()};
-  const Term term{reader.left() > 0 ? reader.u64() : 0};
+  const Term term{reader.u64()};
   if (auto whole = reader.finish("a request for a read index"); !whole) {
     return respond(refused(Errc::protocol_error, whole.error().detail));
   }

@@ -107,7 +107,9 @@ TEST_P(LeaderOfForwardedCalls, GivesNoReadIndexToAFollowerThatHasCommittedMore) 
   Tool tool{*cluster, leader, GetParam()};
   const auto error_with = [&](LogIndex committed) {
     const ServerId asks = server(follower(leader)).id;
-    return tool.error_of(kCallReadIndex, CallWriter{}.text(asks.value).u64(committed.value).take());
+    return tool.error_of(
+        kCallReadIndex,
+        CallWriter{}.text(asks.value).u64(committed.value).u64(status(leader).term.value).take());
   };
   run_for(1s);
   EXPECT_EQ(error_with(status(leader).commit_index), std::nullopt);

@@ -24,8 +24,7 @@
 ///            u64                  features: one bit each, unknown bits are ignored
 ///            text                 id of the server; empty for a tool
 ///            text                 group: a cluster of the process; empty for the only one
-///            u64                  identity of the server's cluster; 0: not known, or a tool.
-///                                 Earlier versions do not send it
+///            u64                  identity of the server's cluster; 0: not known, or a tool
 ///
 ///     frame  u32                  bytes that follow, 12 + body
 ///            u8                   1 request, 2 answer, 3 failure

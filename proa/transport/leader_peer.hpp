@@ -24,8 +24,8 @@ class LeaderPeer {
   LeaderPeer(std::shared_ptr<Runtime> runtime, std::shared_ptr<CallPort> port,
              LeaderPeerLimits limits = {});
 
-  /// Nothing: no leader is known, or this server leads. Returns whether the leader is another one.
-  bool follow(const std::optional<Server>& leader);
+  /// Nothing: no leader is known, or this server leads.
+  void follow(const std::optional<Server>& leader);
   const std::optional<Server>& leader() const { return leader_; }
 
   /// Only while a leader is set. As CallPeer::call, but a leader that closes the connection before

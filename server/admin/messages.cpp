@@ -130,7 +130,7 @@ Result<ServerStatus> decode_status(ByteView bytes) {
   const std::uint64_t contact = reader.u64();
   if (has_contact) status.contact_milliseconds = contact;
   status.raft = decode_raft_status(reader, known);
-  if (reader.left() > 0) status.raft.cluster = {reader.u64()};  // not from older releases
+  status.raft.cluster = {reader.u64()};
   PROA_TRY(reader.finish("a status"));
   if (!known) return unknown_value("a status");
   return status;

@@ -44,10 +44,8 @@ TEST(AdminMessages, AStatusDecodesAsEncodedAndNotTruncated) {
   EXPECT_EQ(read.contact_milliseconds, 18U);
   EXPECT_TRUE(equal(encode(read), bytes));
   EXPECT_EQ(read.raft.cluster, ClusterId{12});
-  const std::size_t of_older_releases = bytes.size() - 8;
   for (std::size_t size = 0; size < bytes.size(); ++size)
-    EXPECT_EQ(decode_status(bytes.view().first(size)).has_value(), size == of_older_releases)
-        << size;
+    EXPECT_FALSE(decode_status(bytes.view().first(size))) << size;
 }
 
 TEST(AdminMessages, AKindOfANewerVersionIsRefused) {

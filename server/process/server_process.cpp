@@ -240,7 +240,8 @@ Result<void> ServerProcess::bootstrap(ClusterBootstrap::Done done) {
 }
 
 Result<void> ServerProcess::run(Fn<void(Error)> failed) {
-  PROA_TRY(const Config config, raft_config());
+  PROA_TRY(Config config, raft_config());
+  config.published = client_port_->local_address().value;
   const Storage& storage = data_->storage();
   disk_bytes_ = storage.logs->disk_bytes();
   failed_ = std::make_shared<Fn<void(Error)>>(std::move(failed));
@@ -276,7 +277,6 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
                                   .raft = raft_.get(),
                                   .store = store_,
                                   .self = config.local_id,
-                                  .client_address = info().client_address,
                                   .calls = calls});
   replica_->serve(*calls_);
   redis_->set_replica(replica_);

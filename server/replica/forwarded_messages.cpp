@@ -15,10 +15,6 @@ Failure invalid_query(const std::string& why) {
 /// Before a query that kv has encoded.
 constexpr std::uint8_t kEncodedQuery = 255;
 
-bool is_known_to_older_leaders(const kv::Query& query) {
-  return query.kind <= kv::QueryKind::key_count;
-}
-
 Result<kv::Query> read_query(CallReader& reader, const SharedBytes& body) {
   const std::uint8_t kind = reader.u8();
   if (kind == kEncodedQuery) return kv::decode_query(part_of(body, reader.bytes()));
@@ -44,16 +40,8 @@ SharedBytes encode_forwarded_read(LogIndex applied, const std::vector<Read>& bat
                                   const ServerId& follower, Term term) {
   CallWriter writer;
   writer.u64(applied.value).u32(static_cast<std::uint32_t>(batch.size()));
-  for (const Read& one : batch) {
-    if (!is_known_to_older_leaders(one.query)) {
-      writer.u8(kEncodedQuery).bytes(kv::encode_query(one.query));
-      continue;
-    }
-    writer.u8(static_cast<std::uint8_t>(one.query.kind));
-    writer.u32(static_cast<std::uint32_t>(one.query.keys.size()));
-    for (const SharedBytes& key : one.query.keys)
-      writer.bytes(key);
-  }
+  for (const Read& one : batch)
+    writer.u8(kEncodedQuery).bytes(kv::encode_query(one.query));
   return writer.text(follower.value).u64(term.value).take();
 }
 
@@ -65,10 +53,8 @@ Result<ForwardedRead> decode_forwarded_read(const SharedBytes& body) {
     PROA_TRY(kv::Query query, read_query(reader, body));
     read.queries.push_back(std::move(query));
   }
-  if (reader.left() > 0) {
-    read.follower = {reader.text()};
-    read.term = {reader.u64()};
-  }
+  read.follower = {reader.text()};
+  read.term = {reader.u64()};
   PROA_TRY(reader.finish("a forwarded read"));
   return read;
 }
@@ -81,9 +67,7 @@ SharedBytes encode(const ForwardedAnswer& answer) {
     for (const kv::Reply& reply : *answer.replies)
       writer.bytes(kv::encode_reply(reply));
   }
-  if (answer.now) {
-    writer.u64(static_cast<std::uint64_t>(answer.now->unix_seconds)).u32(answer.now->nanoseconds);
-  }
+  writer.u64(static_cast<std::uint64_t>(answer.now.unix_seconds)).u32(answer.now.nanoseconds);
   return writer.take();
 }
 
@@ -98,10 +82,8 @@ Result<ForwardedAnswer> decode_forwarded_answer(const SharedBytes& body) {
       answer.replies->push_back(std::move(reply));
     }
   }
-  if (reader.left() > 0) {
-    const auto seconds = static_cast<std::int64_t>(reader.u64());
-    answer.now = WallTime{.unix_seconds = seconds, .nanoseconds = reader.u32()};
-  }
+  answer.now.unix_seconds = static_cast<std::int64_t>(reader.u64());
+  answer.now.nanoseconds = reader.u32();
   PROA_TRY(reader.finish("the leader's answer"));
   return answer;
 }

@@ -16,27 +16,24 @@ namespace proa::server {
 // below, and the library forwards writes (proa/node/detail/forwarded_calls.hpp). Replies are
 // encoded by kv.
 //
-//   read            request  u64 applied index of the follower, u32 number of queries; each query:
-//                            u8 kind, u32 number of keys, bytes each key; or u8 255, bytes query.
-//                            Kinds up to key_count are sent in the first way, since older leaders
-//                            know only those. Then text id of the follower, u64 its term; older
-//                            followers send neither
-//                   answer   u64 read index, u8 whether replies follow; if 1: u32 number of
-//                            replies, bytes each reply; if 0: the follower answers from its own
-//                            store once it has applied the read index. Then the clock of the
-//                            leader: u64 seconds since 1970, u32 nanoseconds; older leaders send
-//                            none
-//   client address  request  empty
-//                   answer   text host:port where Redis clients connect, empty if unknown
+//   read  request  u64 applied index of the follower, u32 number of queries, each query; text id
+//                  of the follower, u64 its term. A query is u8 255, bytes query. The leader also
+//                  reads the form in which followers of commit 69f33143 send the kinds up to
+//                  key_count: u8 kind, u32 number of keys, bytes each key
+//         answer   u64 read index, u8 whether replies follow; if 1: u32 number of replies, bytes
+//                  each reply; if 0: the follower answers from its own store once it has applied
+//                  the read index. Then the clock of the leader: u64 seconds since 1970,
+//                  u32 nanoseconds
+//
+// The kind 34 must not be reused.
 
 inline constexpr std::uint8_t kCallRead = 33;
-inline constexpr std::uint8_t kCallClientAddress = 34;
 
 struct ForwardedRead {
   LogIndex applied = {};
   std::vector<kv::Query> queries = {};
-  ServerId follower = {};  ///< empty: it has an older version
-  Term term = {};          ///< of the follower, for Raft::read_index_for
+  ServerId follower = {};
+  Term term = {};  ///< of the follower, for Raft::read_index_for
 };
 SharedBytes encode_forwarded_read(LogIndex applied, const std::vector<Read>& batch,
                                   const ServerId& follower, Term term);
@@ -45,7 +42,7 @@ SharedBytes encode_forwarded_read(LogIndex applied, const std::vector<Read>& bat
 struct ForwardedAnswer {
   LogIndex index = {};  ///< a store that has applied it includes every write acknowledged before
   std::optional<std::vector<kv::Reply>> replies = {};  ///< in the order of the queries
-  std::optional<WallTime> now = {};                    ///< by the clock of the leader
+  WallTime now = {};                                   ///< by the clock of the leader
 };
 SharedBytes encode(const ForwardedAnswer& answer);
 

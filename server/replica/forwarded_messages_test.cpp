@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "proa/transport/calls/call_codec.hpp"
+
 namespace proa::server {
 namespace {
 
@@ -40,16 +42,33 @@ TEST(ForwardedMessages, DecodeAsEncoded) {
   }
 }
 
+// As followers of commit 69f33143 send it.
+TEST(ForwardedMessages, MayHaveAQueryAsItsKindAndItsKeys) {
+  const auto decoded = [](kv::QueryKind kind, std::uint32_t keys) {
+    CallWriter writer;
+    writer.u64(9).u32(1).u8(static_cast<std::uint8_t>(kind)).u32(keys);
+    for (std::uint32_t key = 0; key < keys; ++key)
+      writer.text("key");
+    return decode_forwarded_read(writer.text("n2").u64(4).take());
+  };
+  const auto read = decoded(kv::QueryKind::value, 1);
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->queries.at(0).kind, kv::QueryKind::value);
+  EXPECT_EQ(read->queries.at(0).keys, std::vector{SharedBytes::copy_of("key")});
+  EXPECT_EQ(read->term, Term{4});
+  EXPECT_FALSE(decoded(kv::QueryKind::value, 0));
+  EXPECT_FALSE(decoded(kv::QueryKind::milliseconds_left, 1));
+}
+
 TEST(ForwardedMessages, TruncatedOrInvalidOnesAreRefused) {
   std::vector<Read> batch;
   batch.push_back({.query = {.keys = {SharedBytes::copy_of("key")}}});
   const SharedBytes read = encoded(batch);
-  const std::size_t of_older_followers = read.size() - (4 + 2 + 8);  // without id and term
-  for (std::size_t size = 0; size < read.size(); ++size) {
-    const auto decoded = decode_forwarded_read(read.slice(0, size));
-    EXPECT_EQ(decoded.has_value(), size == of_older_followers) << size;
-    EXPECT_TRUE(!decoded || decoded->term == Term{});
-  }
+  for (std::size_t size = 0; size < read.size(); ++size)
+    EXPECT_FALSE(decode_forwarded_read(read.slice(0, size))) << size;
+  const SharedBytes answer = encode(ForwardedAnswer{});
+  for (std::size_t size = 0; size < answer.size(); ++size)
+    EXPECT_FALSE(decode_forwarded_answer(answer.slice(0, size))) << size;
 
   batch[0].query.keys.clear();  // GET of no key
   EXPECT_FALSE(decode_forwarded_read(encoded(batch)));

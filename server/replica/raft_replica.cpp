@@ -3,14 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "proa/transport/calls/call_codec.hpp"
 #include "server/replica/fail_all.hpp"
 #include "server/replica/reply_codec.hpp"
 
 namespace proa::server {
 namespace {
 
-constexpr Duration kAddressLimit = std::chrono::seconds{3};
 constexpr Duration kCheckPause = std::chrono::seconds{1};
 constexpr Duration kCatchUpLimit = std::chrono::seconds{1};
 constexpr std::size_t kBytesPerKey = 128;  ///< beside its name and value, about
@@ -65,44 +63,16 @@ void RaftReplica::start() {
 
 void RaftReplica::on_raft_event() {
   status_ = raft().status();
-  const bool is_other = leader_->follow(leads() ? std::nullopt : status_.leader);
-  // The same leader in a new term may be a new process.
-  if (is_other || status_.term != client_address_term_) request_client_address(status_.term);
+  leader_->follow(leads() ? std::nullopt : status_.leader);
   expirer_->follow(leads());
 }
 
-void RaftReplica::request_client_address(Term term) {
-  leader_client_address_.clear();
-  client_address_term_ = term;
-  if (!leader_->leader()) return;
-  leader_->call(kCallClientAddress, {}, kAddressLimit,
-                [weak = weak_from_this(), term,
-                 asked = leader_->leader()->id](const Result<SharedBytes>& answer) {
-                  const auto self = weak.lock();
-                  if (self == nullptr || self->client_address_term_ != term) return;
-                  const std::optional<Server>& now = self->leader_->leader();
-                  if (now && now->id == asked) self->on_client_address(answer);
-                });
-}
-
-void RaftReplica::on_client_address(const Result<SharedBytes>& answer) {
-  if (!answer) {
-    // A leader of hashicorp/raft does not know the call.
-    if (answer.error().code != Errc::unsupported_protocol) client_address_term_ = {};
-    return;
-  }
-  CallReader reader{*answer};
-  std::string text = reader.text();
-  if (reader.finish("the leader's client address")) leader_client_address_ = std::move(text);
-}
-
-/// Repeats a call that has failed, and ends writes that wait in vain.
+/// Ends writes that wait in vain.
 void RaftReplica::check_later() {
   Runtime& runtime = *parts_.runtime;
   runtime.start_timer(runtime.now() + kCheckPause, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;
-    if (self->client_address_term_ == Term{}) self->request_client_address(self->status_.term);
     self->check_proposed_writes();
     self->check_later();
   });
@@ -144,7 +114,7 @@ ReplicaStatus RaftReplica::status() const {
           .role = now.role,
           .term = now.term,
           .leader = now.leader,
-          .leader_client_address = now.term == client_address_term_ ? leader_client_address_ : "",
+          .leader_client_address = now.leader_published,
           .commit_index = now.commit_index,
           .applied_index = now.applied_index,
           .servers = servers.size(),
@@ -239,20 +209,13 @@ void RaftReplica::check_proposed_writes() {
 // ---- Calls of followers ----
 
 void RaftReplica::serve(CallServer& server) {
-  const auto on = [&server, weak = weak_from_this()](std::uint8_t kind, auto handle) {
-    server.on(kind, [weak, handle](const CallHello&, SharedBytes body, CallRespond respond) {
-      const auto self = weak.lock();
-      if (self == nullptr) return respond(fail(stopped_error()));
-      handle(*self, body, std::move(respond));
-    });
-  };
   Fn<void()> task = [&] {
     forwarded_bytes_ = server.open_bytes();
-    on(kCallRead, [](RaftReplica& self, const SharedBytes& body, CallRespond respond) {
-      self.on_forwarded_read(body, std::move(respond));
-    });
-    on(kCallClientAddress, [](RaftReplica& self, const SharedBytes&, CallRespond respond) {
-      respond(CallWriter{}.text(self.parts_.client_address).take());
+    server.on(kCallRead, [weak = weak_from_this()](const CallHello&, const SharedBytes& body,
+                                                   CallRespond respond) {
+      const auto self = weak.lock();
+      if (self == nullptr) return respond(fail(stopped_error()));
+      self->on_forwarded_read(body, std::move(respond));
     });
   };
   parts_.runtime->run_on_loop(task);

@@ -21,6 +21,7 @@
 namespace proa::server {
 
 /// Has Raft forward the writes of clients to the leader, for a state machine that is a kv::Store.
+/// Set Config::published to the address where Redis clients reach this server: ROLE shows it.
 void forward_writes(Config& config);
 
 struct RaftReplicaParts {
@@ -28,7 +29,6 @@ struct RaftReplicaParts {
   Raft* raft = nullptr;  ///< created with `store`; outlives the replica
   std::shared_ptr<kv::Store> store = {};
   ServerId self = {};
-  std::string client_address = {};       ///< where Redis clients reach this server; may be empty
   std::shared_ptr<CallPort> calls = {};  ///< to the other servers
 };
 
@@ -77,8 +77,6 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   bool may_wait() const;  ///< a leader may soon take the requests of clients
   Error not_leader() const;
   void on_raft_event();
-  void request_client_address(Term term);
-  void on_client_address(const Result<SharedBytes>& answer);
   void check_later();
   void check_proposed_writes();
   void catch_up(Fn<void()> then);
@@ -105,8 +103,6 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   Status status_ = {};  ///< as of the last event of the node
   Subscription events_ = {};
   std::optional<LeaderPeer> leader_ = {};
-  std::string leader_client_address_ = {};
-  Term client_address_term_ = {};  ///< whose leader was asked for it; 0: ask again
   std::shared_ptr<ReadIndexBatcher> read_indexes_ = {};
   std::shared_ptr<StoreReads> store_reads_ = {};
   std::shared_ptr<const std::size_t> forwarded_bytes_ = {};

@@ -269,8 +269,7 @@ void RaftReplica::read_through_leader(PendingReads reads) {
                   Result<ForwardedAnswer> answer = decode_forwarded_answer(*bytes);
                   if (!answer) return self->retry_read(std::move(reads), answer.error());
                   if (!answer->replies) {
-                    const WallTime now = answer->now.value_or(self->parts_.runtime->wall_clock());
-                    return self->read_once_applied(answer->index, now, std::move(reads));
+                    return self->read_once_applied(answer->index, answer->now, std::move(reads));
                   }
                   if (answer->replies->size() != reads.batch.size()) {
                     return fail_all(

@@ -810,7 +810,7 @@ class MalformedBytes(ProgramTest):
         member = cluster.member("n1")
         for port, nonsense in ((member.clients, b"*1\r\n$-7\r\n"),
                                (member.peers, b"\xf0PROX nonsense"),
-                               (member.peers, b"\xf0PROA\x09\x09\x00\x10" + bytes(16)),
+                               (member.peers, b"\xf0PROA\x09\x09\x00\x18" + bytes(24)),
                                (member.peers, b"GET / HTTP/1.1\r\n\r\n")):
             with socket.create_connection(("127.0.0.1", port), timeout=WAIT) as connection:
                 connection.sendall(nonsense)

@@ -29,7 +29,7 @@ testing::SimClusterOptions options(std::uint64_t seed) {
   testing::SimClusterOptions options{.seed = seed, .servers = 3, .wire = testing::Wire::bytes};
   options.config.heartbeat_timeout = options.config.election_timeout = 200ms;
   options.config.leader_lease_timeout = 100ms;
-  add_redis_service(options, {}, /*memory_max=*/1 << 20);
+  add_redis_service(options, /*memory_max=*/1 << 20);
   return options;
 }
 
@@ -303,8 +303,8 @@ class OnlyLeader : public ::testing::Test {
  public:
   testing::SimClusterOptions patient_followers() const {
     testing::SimClusterOptions made = options(7);
-    add_redis_service(made, client_address);
-    made.adjust_config = [](std::size_t server, Config& config) {
+    made.adjust_config = [address = client_address](std::size_t server, Config& config) {
+      config.published = *address;
       if (server > 0) config.heartbeat_timeout = config.election_timeout = 60s;
     };
     return made;
@@ -444,8 +444,10 @@ TEST_F(RedisCluster, AForwardedWriteOfAnEarlierTermIsRefused) {
       kv::encode_command(kv::SetCommand{.key = view_of("k"), .value = view_of("v")});
   std::vector<Result<SharedBytes>> answers;
   const auto forward = [&](Term term) {
+    CallWriter body;
+    body.u64(term.value).bytes(command).text("late").u64(1).u64(answers.size() + 1).text("");
     Fn<void()> task = [&] {
-      calls->call(kCallApply, CallWriter{}.u64(term.value).bytes(command).take(), 5s,
+      calls->call(kCallApply, body.take(), 5s,
                   [&](Result<SharedBytes> answer) { answers.push_back(std::move(answer)); });
     };
     runtime->run_on_loop(task);

@@ -76,18 +76,17 @@ Result<void> serve(const Settings& settings, const sigset_t& stop_signals) {
   Config config;
   config.local_id = settings.self.id;
   config.logger = logger;
+  config.published = clients->local_address().value;
   server::forward_writes(config);
   PROA_TRY(bootstrap_if_new(config, storage, settings.cluster));
   const auto store = std::make_shared<kv::Store>();
   PROA_TRY(const auto raft,
            Raft::create(config, store, storage.logs, storage.stable, storage.snapshots, transport));
-  const auto replica =
-      server::RaftReplica::create({.runtime = runtime,
-                                   .raft = raft.get(),
-                                   .store = store,
-                                   .self = settings.self.id,
-                                   .client_address = clients->local_address().value,
-                                   .calls = calls.port()});
+  const auto replica = server::RaftReplica::create({.runtime = runtime,
+                                                    .raft = raft.get(),
+                                                    .store = store,
+                                                    .self = settings.self.id,
+                                                    .calls = calls.port()});
   replica->serve(calls);
   Result<void> started;
   Fn<void()> start = [&] { started = calls.start(); };

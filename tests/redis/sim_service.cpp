@@ -12,14 +12,12 @@ struct RedisService {
   std::shared_ptr<server::RaftReplica> replica;
   server::RedisServer redis;
 
-  RedisService(const testing::ProcessParts& parts, const std::string& client_address,
-               std::uint64_t memory_max)
+  RedisService(const testing::ProcessParts& parts, std::uint64_t memory_max)
       : replica(
             server::RaftReplica::create({.runtime = parts.runtime,
                                          .raft = parts.raft,
                                          .store = std::static_pointer_cast<kv::Store>(parts.fsm),
                                          .self = {"s" + std::to_string(parts.server + 1)},
-                                         .client_address = client_address,
                                          .calls = parts.call_server->port()})),
         // The simulated clients have few open writes, and are to test combined ones too.
         redis(parts.runtime, parts.clients, replica,
@@ -33,17 +31,19 @@ struct RedisService {
 
 }  // namespace
 
-std::shared_ptr<const RedisServers> add_redis_service(
-    testing::SimClusterOptions& options, const std::shared_ptr<const std::string>& client_address,
-    std::uint64_t memory_max) {
+std::shared_ptr<const RedisServers> add_redis_service(testing::SimClusterOptions& options,
+                                                      std::uint64_t memory_max) {
   server::forward_writes(options.config);
   options.config.shutdown_on_remove = false;  // as in proa serve
   options.config.apply_before_sync = true;    // likewise
+  options.adjust_config = [adjust = options.adjust_config](std::size_t server, Config& config) {
+    config.published = "s" + std::to_string(server + 1) + ":7400";  // SimCluster::client_address
+    if (adjust) adjust(server, config);
+  };
   options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
   const auto servers = std::make_shared<RedisServers>(options.servers);
   options.make_service = [=](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
-    const auto service = std::make_shared<RedisService>(
-        parts, client_address ? *client_address : parts.clients->local_address().value, memory_max);
+    const auto service = std::make_shared<RedisService>(parts, memory_max);
     servers->at(parts.server) = std::shared_ptr<server::RedisServer>{service, &service->redis};
     return service;
   };

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "proa/testing/harness/sim_cluster.hpp"
@@ -13,10 +12,9 @@ namespace proa::redis {
 /// By server; expired while it is down.
 using RedisServers = std::vector<std::weak_ptr<server::RedisServer>>;
 
-/// Each server gets a kv::Store as its state machine and a Redis server. With `client_address`, a
-/// server that starts tells the others this text in place of the address where it listens.
-std::shared_ptr<const RedisServers> add_redis_service(
-    testing::SimClusterOptions& options,
-    const std::shared_ptr<const std::string>& client_address = {}, std::uint64_t memory_max = 0);
+/// Each server gets a kv::Store as its state machine and a Redis server. Set
+/// `options.adjust_config` before this call.
+std::shared_ptr<const RedisServers> add_redis_service(testing::SimClusterOptions& options,
+                                                      std::uint64_t memory_max = 0);
 
 }  // namespace proa::redis

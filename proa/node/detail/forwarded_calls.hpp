@@ -15,14 +15,13 @@ namespace proa {
 // server/admin/call_kinds.hpp and server/replica/forwarded_messages.hpp. The number of a removed
 // kind must not be reused.
 //
-//   apply       request  u64 term, bytes command; then, not from earlier versions: text id of the
-//                        follower, u64 its session, u64 number, bytes extensions
+//   apply       request  u64 term, bytes command, text id of the follower, u64 its session,
+//                        u64 number, bytes extensions
 //               answer   what ResponseCodec::encode returns, once the leader has applied it
 //   propose     request  text id of the follower, u64 its session, u64 term, u64 number,
 //                        u8 EntryKind, bytes command, bytes extensions
 //               answer   u64 term, u64 index: the place in the leader's log, not committed yet
-//   read index  request  text id of the follower, u64 its commit index; then, not from
-//                        earlier versions: u64 its term
+//   read index  request  text id of the follower, u64 its commit index, u64 its term
 //               answer   u64 index
 //   change      request  text id of the follower, u8 kind: 0 add a voter, 1 add a nonvoter,
 //                        2 demote, 3 remove; server, u64 based on; see Raft::add_voter

@@ -92,7 +92,7 @@ Error decode_error(CallReader& from) {
                       : Outcome::unknown;
   if (from.flag()) error.leader = from.server();
   error.detail = from.text();
-  if (from.left() > 0) error.leader_published = from.text();  // older releases send none
+  error.leader_published = from.text();
   return error;
 }
 

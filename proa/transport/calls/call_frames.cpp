@@ -66,7 +66,7 @@ Result<std::optional<ArrivedHello>> decode_hello(ByteView arrived) {
   found.hello.features = body.u64();
   found.hello.id = {body.text()};
   found.hello.group = body.text();
-  if (body.left() > 0) found.hello.cluster = {body.u64()};
+  found.hello.cluster = {body.u64()};
   PROA_TRY(body.finish("the handshake"));
   return std::optional{std::move(found)};
 }

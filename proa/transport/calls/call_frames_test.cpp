@@ -21,13 +21,6 @@ TEST(CallHello, ReadsAsWrittenAndWaitsForItsLastByte) {
   EXPECT_EQ((*whole)->bytes, bytes.size());
 }
 
-TEST(CallHello, OfAnEarlierVersionNamesNoCluster) {
-  const auto hello = decode_hello(
-      view_of(std::string_view{"\xF0PROA\1\1\0\x12\0\0\0\0\0\0\0\0\0\0\0\2n1\0\0\0\0", 27}));
-  ASSERT_TRUE(hello && *hello);
-  EXPECT_EQ((*hello)->hello, (CallHello{.id = {"n1"}}));
-}
-
 TEST(CallHello, IsRefusedWhenItIsInvalid) {
   EXPECT_FALSE(decode_hello(view_of("\xF0PROX")));
   EXPECT_FALSE(decode_hello(view_of("G")));

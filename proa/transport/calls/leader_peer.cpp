@@ -10,11 +10,11 @@ LeaderPeer::LeaderPeer(std::shared_ptr<Runtime> runtime, std::shared_ptr<CallPor
                        LeaderPeerLimits limits)
     : runtime_(std::move(runtime)), port_(std::move(port)), limits_(limits) {}
 
-bool LeaderPeer::follow(const std::optional<Server>& leader) {
+void LeaderPeer::follow(const std::optional<Server>& leader) {
   const bool is_same =
       leader.has_value() == leader_.has_value() &&
       (!leader || (leader->id == leader_->id && leader->address == leader_->address));
-  if (is_same) return false;
+  if (is_same) return;
   if (link_ != nullptr) {
     earlier_->push_back(std::exchange(link_, nullptr));
     runtime_->start_timer(
@@ -31,7 +31,6 @@ bool LeaderPeer::follow(const std::optional<Server>& leader) {
                                         .greeting_limit = limits_.greeting,
                                         .peer = port_->connect_to(*leader)});
   }
-  return true;
 }
 
 void LeaderPeer::call(std::uint8_t kind, SharedBytes body, Duration limit, CallPeer::Done done) {
