@@ -33,6 +33,21 @@ class Words(unittest.TestCase):
         self.assertEqual(found("docs/a.md", "See `docs/no-such-page.md`."), [(1, "page")])
         self.assertEqual(found("docs/a.md", "See README.md."), [])
 
+    def test_a_link_must_lead_to_a_file_from_the_folder_of_its_page(self) -> None:
+        self.assertEqual(found("docs/a.md", "[a](../README.md), [b](../tools/), [c](https://a.test/b#c)"), [])
+        self.assertEqual(found("docs/a.md", "[a](README.md)\n![b](no.svg)\n[c](no.md#c)"),
+                         [(1, "link"), (2, "link"), (3, "link")])
+
+    def test_an_anchor_must_name_a_heading(self) -> None:
+        page = "# The file `stable`, 2 copies\n## Limits\n## Limits\n```\n# code\n```\n"
+        self.assertEqual(found("a.md", page + "[a](#the-file-stable-2-copies) [b](#limits-1)"), [])
+        self.assertEqual(found("a.md", page + "[a](#code) [b](#limits-2)"), [(7, "link"), (7, "link")])
+        self.assertEqual(found("a.md", "[a](README.md#proa)\n[b](README.md#nothing)"), [(2, "link")])
+
+    def test_code_has_no_links(self) -> None:
+        self.assertEqual(found("a.md", "`[this](int)`\n```\n[&](auto) {}\n```\n"), [])
+        self.assertEqual(found("a.cpp", "// calls[0](first)"), [])
+
 
 if __name__ == "__main__":
     unittest.main()
