@@ -1,7 +1,7 @@
 proa_library(kv
   LAYER   5
   DEPS    base model port
-  SOURCES bucket.cpp byte_reader.cpp byte_writer.cpp cleared_keys.cpp command_reader.cpp command_runner.cpp
+  SOURCES bucket.cpp cleared_keys.cpp command_reader.cpp command_runner.cpp
           command_writer.cpp common_subsequence.cpp decimal.cpp deleted_keys.cpp dump.cpp edited_value.cpp
           integer.cpp pattern.cpp prefetcher.cpp record.cpp reply.cpp shard.cpp snapshot_format.cpp store.cpp
           table.cpp table_reader.cpp table_scan.cpp

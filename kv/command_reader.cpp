@@ -43,9 +43,9 @@ class CommandReader {
       case CommandKind::remove:
         return widened<Any>(remove());
       case CommandKind::add:
-        return widened<Any>(add());
+        return Any{add()};
       case CommandKind::append:
-        return widened<Any>(append());
+        return Any{append()};
       case CommandKind::set_many:
         return widened<Any>(set_many());
       case CommandKind::expire:
@@ -53,9 +53,9 @@ class CommandReader {
       case CommandKind::set_deadline:
         return widened<Any>(set_deadline());
       case CommandKind::add_decimal:
-        return widened<Any>(add_decimal());
+        return Any{add_decimal()};
       case CommandKind::set_range:
-        return widened<Any>(set_range());
+        return Any{set_range()};
       case CommandKind::rename:
         return widened<Any>(two_keys<RenameCommand>());
       case CommandKind::copy:
@@ -72,13 +72,11 @@ class CommandReader {
 
   Result<Command> transaction() {
     TransactionCommand command;
-    if (version_ >= kCommandVersion2) {
-      PROA_TRY(command.watched, watched());
-    }
-    PROA_TRY(const std::uint64_t count, from_.number(kStepsPerTransactionMax));
+    if (version_ >= kCommandVersion2) command.watched = watched();
+    const std::uint64_t count = from_.varint(kStepsPerTransactionMax);
     command.steps.reserve(std::min(count, kReservedStepsMax));
-    for (std::uint64_t i = 0; i < count; ++i) {
-      PROA_TRY(const std::uint8_t kind, from_.byte());
+    for (std::uint64_t i = 0; i < count && !from_.failed(); ++i) {
+      const std::uint8_t kind = from_.u8();
       if (kind >= kQueryStep) {
         PROA_TRY(QueryStep query,
                  get_query(from_, static_cast<std::uint8_t>(kind - kQueryStep), version_));
@@ -92,9 +90,12 @@ class CommandReader {
   }
 
  private:
+  ByteView read_key() { return from_.varbytes(kKeyBytesMax); }
+  ByteView read_value() { return from_.varbytes(kValueBytesMax); }
+
   /// Checks that no other bits than those of `known` are set.
   Result<std::uint8_t> flags(const char* command, unsigned known) {
-    PROA_TRY(const std::uint8_t bits, from_.byte());
+    const std::uint8_t bits = from_.u8();
     if ((bits & ~known) != 0) return unknown_flags(command, bits);
     return bits;
   }
@@ -107,10 +108,7 @@ class CommandReader {
   }
 
   /// The compared value, if there is one.
-  Result<ByteView> compared(SetWhen when) {
-    if (!compares(when)) return ByteView{};
-    return from_.string(kValueBytesMax);
-  }
+  ByteView compared(SetWhen when) { return compares(when) ? read_value() : ByteView{}; }
 
   Result<SetCommand> set() {
     const bool extended = version_ >= kCommandVersion2;
@@ -119,16 +117,15 @@ class CommandReader {
     PROA_TRY(const std::uint8_t bits, flags("a SET", known));
     PROA_TRY(const SetWhen when, when_of("a SET", bits));
     if (!extended && when > SetWhen::present) return unknown_flags("a SET", bits);
-    PROA_TRY(const ByteView key, from_.string(kKeyBytesMax));
-    PROA_TRY(const ByteView value, from_.string(kValueBytesMax));
+    const ByteView key = read_key();
+    const ByteView value = read_value();
     PROA_TRY(const Expiry expires, expiry(bits));
-    PROA_TRY(const ByteView compare, compared(when));
     return SetCommand{.key = key,
                       .value = value,
                       .when = when,
                       .reply_old_value = (bits & kReplyOldValue) != 0,
                       .expiry = expires,
-                      .compare = compare,
+                      .compare = compared(when),
                       .reply_count = (bits & kReplyOther) != 0};
   }
 
@@ -139,27 +136,17 @@ class CommandReader {
       PROA_TRY(command.when, when_of("a DEL", bits));
       command.reply_old_value = (bits & kReplyOldValue) != 0;
     }
-    PROA_TRY(const std::uint64_t count, from_.number(kKeysPerCommandMax));
+    const std::uint64_t count = from_.varint(kKeysPerCommandMax);
     if (command.reply_old_value && count == 0) return fail(Errc::corrupt, "a GETDEL without a key");
-    for (std::uint64_t i = 0; i < count; ++i) {
-      PROA_TRY(const ByteView key, from_.string(kKeyBytesMax));
-      command.keys.push_back(key);
-    }
-    PROA_TRY(command.compare, compared(command.when));
+    for (std::uint64_t i = 0; i < count && !from_.failed(); ++i)
+      command.keys.push_back(read_key());
+    command.compare = compared(command.when);
     return command;
   }
 
-  Result<AddCommand> add() {
-    PROA_TRY(const ByteView key, from_.string(kKeyBytesMax));
-    PROA_TRY(const std::uint64_t by, from_.fixed64());
-    return AddCommand{.key = key, .by = static_cast<std::int64_t>(by)};
-  }
+  AddCommand add() { return {.key = read_key(), .by = static_cast<std::int64_t>(from_.u64())}; }
 
-  Result<AppendCommand> append() {
-    PROA_TRY(const ByteView key, from_.string(kKeyBytesMax));
-    PROA_TRY(const ByteView value, from_.string(kValueBytesMax));
-    return AppendCommand{.key = key, .value = value};
-  }
+  AppendCommand append() { return {.key = read_key(), .value = read_value()}; }
 
   Result<SetManyCommand> set_many() {
     SetManyCommand command;
@@ -167,10 +154,10 @@ class CommandReader {
       PROA_TRY(const std::uint8_t bits, flags("an MSET", 1U));
       command.only_if_all_missing = bits != 0;
     }
-    PROA_TRY(const std::uint64_t count, from_.number(kKeysPerCommandMax));
-    for (std::uint64_t i = 0; i < count; ++i) {
-      PROA_TRY(const ByteView key, from_.string(kKeyBytesMax));
-      PROA_TRY(const ByteView value, from_.string(kValueBytesMax));
+    const std::uint64_t count = from_.varint(kKeysPerCommandMax);
+    for (std::uint64_t i = 0; i < count && !from_.failed(); ++i) {
+      const ByteView key = read_key();
+      const ByteView value = read_value();
       command.pairs.emplace_back(key, value);
     }
     return command;
@@ -178,7 +165,7 @@ class CommandReader {
 
   Result<SetDeadlineCommand> set_deadline() {
     PROA_TRY(const std::uint8_t bits, flags("an EXPIRE", 0x0FU | kExpiryMask | kReplyOther));
-    PROA_TRY(const ByteView key, from_.string(kKeyBytesMax));
+    const ByteView key = read_key();
     PROA_TRY(const Expiry expires, expiry(bits));
     return SetDeadlineCommand{.key = key,
                               .expiry = expires,
@@ -189,31 +176,22 @@ class CommandReader {
                               .reply_value = (bits & kReplyOther) != 0};
   }
 
-  Result<AddDecimalCommand> add_decimal() {
-    PROA_TRY(const ByteView key, from_.string(kKeyBytesMax));
-    PROA_TRY(const ByteView by, from_.string(kValueBytesMax));
-    return AddDecimalCommand{.key = key, .by = by};
-  }
+  AddDecimalCommand add_decimal() { return {.key = read_key(), .by = read_value()}; }
 
-  Result<SetRangeCommand> set_range() {
-    PROA_TRY(const ByteView key, from_.string(kKeyBytesMax));
-    PROA_TRY(const std::uint64_t offset, from_.number(INT64_MAX));
-    PROA_TRY(const ByteView value, from_.string(kValueBytesMax));
-    return SetRangeCommand{.key = key, .offset = offset, .value = value};
+  SetRangeCommand set_range() {
+    return {.key = read_key(), .offset = from_.varint(INT64_MAX), .value = read_value()};
   }
 
   template <class Two>
   Result<Two> two_keys() {
     PROA_TRY(const std::uint8_t bits, flags("a RENAME or COPY", 1U));
-    PROA_TRY(const ByteView source, from_.string(kKeyBytesMax));
-    PROA_TRY(const ByteView target, from_.string(kKeyBytesMax));
-    return Two{.from = source, .to = target, .replace = bits != 0};
+    return Two{.from = read_key(), .to = read_key(), .replace = bits != 0};
   }
 
   Result<RestoreCommand> restore() {
     PROA_TRY(const std::uint8_t bits, flags("a RESTORE", 1U | kExpiryMask));
-    PROA_TRY(const ByteView key, from_.string(kKeyBytesMax));
-    PROA_TRY(const ByteView value, from_.string(kValueBytesMax));
+    const ByteView key = read_key();
+    const ByteView value = read_value();
     PROA_TRY(const Expiry expires, expiry(bits));
     return RestoreCommand{.key = key,
                           .value = SharedBytes{nullptr, value},
@@ -225,7 +203,7 @@ class CommandReader {
     Expiry expires{.kind = static_cast<ExpiryKind>((flags & kExpiryMask) >> kExpiryShift)};
     const bool has_time = expires.kind == ExpiryKind::after || expires.kind == ExpiryKind::at;
     if (!has_time) return expires;
-    PROA_TRY(const std::uint64_t milliseconds, from_.fixed64());
+    const std::uint64_t milliseconds = from_.u64();
     expires.milliseconds = static_cast<std::int64_t>(milliseconds);
     if (expires.kind == ExpiryKind::after && expires.milliseconds > kDurationMax) {
       return fail(Errc::corrupt,
@@ -234,14 +212,11 @@ class CommandReader {
     return expires;
   }
 
-  Result<std::vector<WatchedKey>> watched() {
-    PROA_TRY(const std::uint64_t count, from_.number(kKeysPerCommandMax));
+  std::vector<WatchedKey> watched() {
+    const std::uint64_t count = from_.varint(kKeysPerCommandMax);
     std::vector<WatchedKey> keys;
-    for (std::uint64_t i = 0; i < count; ++i) {
-      PROA_TRY(const ByteView key, from_.string(kKeyBytesMax));
-      PROA_TRY(const std::uint64_t version, from_.fixed64());
-      keys.push_back({.key = key, .version = static_cast<std::int64_t>(version)});
-    }
+    for (std::uint64_t i = 0; i < count && !from_.failed(); ++i)
+      keys.push_back({.key = read_key(), .version = static_cast<std::int64_t>(from_.u64())});
     return keys;
   }
 
@@ -271,15 +246,11 @@ std::optional<std::uint64_t> keys_of(QueryKind kind) {
 }
 
 Result<void> get_arguments(ByteReader& from, QueryStep& into) {
-  for (std::int64_t& number : into.numbers) {
-    PROA_TRY(const std::uint64_t value, from.fixed64());
-    number = static_cast<std::int64_t>(value);
-  }
-  PROA_TRY(const std::uint8_t has_pattern, from.byte());
+  for (std::int64_t& number : into.numbers)
+    number = static_cast<std::int64_t>(from.u64());
+  const std::uint8_t has_pattern = from.u8();
   if (has_pattern > 1) return unknown_flags("a pattern", has_pattern);
-  if (has_pattern == 1) {
-    PROA_TRY(into.pattern, from.string(kKeyBytesMax));
-  }
+  if (has_pattern == 1) into.pattern = from.varbytes(kKeyBytesMax);
   return {};
 }
 
@@ -290,11 +261,9 @@ Result<QueryStep> get_query(ByteReader& from, std::uint8_t kind, std::uint8_t ve
   if (kind > static_cast<std::uint8_t>(last))
     return unknown_command(static_cast<std::uint8_t>(kQueryStep + kind));
   QueryStep query{.kind = static_cast<QueryKind>(kind)};
-  PROA_TRY(const std::uint64_t count, from.number(kKeysPerCommandMax));
-  for (std::uint64_t i = 0; i < count; ++i) {
-    PROA_TRY(const ByteView key, from.string(kKeyBytesMax));
-    query.keys.push_back(key);
-  }
+  const std::uint64_t count = from.varint(kKeysPerCommandMax);
+  for (std::uint64_t i = 0; i < count && !from.failed(); ++i)
+    query.keys.push_back(from.varbytes(kKeyBytesMax));
   if (const auto expected = keys_of(query.kind); expected && count != *expected) {
     return fail(Errc::corrupt, "a query of " + std::to_string(*expected) + " keys that has " +
                                    std::to_string(count));
@@ -305,7 +274,8 @@ Result<QueryStep> get_query(ByteReader& from, std::uint8_t kind, std::uint8_t ve
 
 Result<Command> decode_command(ByteView bytes) {
   ByteReader from{bytes};
-  PROA_TRY(const std::uint8_t version, from.byte());
+  const std::uint8_t version = from.u8();
+  PROA_TRY(from.finish_stored());
   if (version == 0) return fail(Errc::corrupt, "a command of encoding version 0");
   if (version > kCommandVersion2) {
     return fail(Errc::unsupported_protocol,
@@ -314,19 +284,22 @@ Result<Command> decode_command(ByteView bytes) {
                     std::to_string(kCommandVersion2) +
                     "; a newer server wrote it: install that version here too");
   }
-  PROA_TRY(const std::uint8_t kind, from.byte());
+  const std::uint8_t kind = from.u8();
   CommandReader reader{from, version};
   const bool is_transaction = kind == static_cast<std::uint8_t>(CommandKind::transaction);
-  PROA_TRY(Command command, is_transaction ? reader.transaction() : reader.simple<Command>(kind));
-  PROA_TRY(from.expect_end());
+  Result<Command> command = is_transaction ? reader.transaction() : reader.simple<Command>(kind);
+  if (command) from.expect_end();
+  // A failure of `from` comes first: its zeros may have caused the error of `command`.
+  if (from.failed()) command = fail(from.finish_stored().error());
   return command;
 }
 
 Result<Query> decode_query(const SharedBytes& bytes) {
   ByteReader from{bytes};
-  PROA_TRY(const std::uint8_t kind, from.byte());
+  const std::uint8_t kind = from.u8();
   PROA_TRY(const QueryStep step, get_query(from, kind, kCommandVersion2));
-  PROA_TRY(from.expect_end());
+  from.expect_end();
+  PROA_TRY(from.finish_stored());
   Query query{.kind = step.kind, .numbers = step.numbers};
   if (step.pattern.data() != nullptr) query.pattern = SharedBytes{bytes.owner(), step.pattern};
   for (const ByteView key : step.keys)

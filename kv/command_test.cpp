@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "kv/detail/byte_writer.hpp"
+#include "proa/base/detail/byte_writer.hpp"
 #include "proa/base/detail/hex.hpp"
 
 namespace proa::kv {
@@ -162,13 +162,13 @@ TEST(CommandEncoding, TransactionsDoNotNest) {
 TEST(CommandEncoding, RefusesTooLargeLengths) {
   ByteWriter many;
   many.raw(view_of("\1\1"));
-  many.number(std::uint64_t{1} << 40);
+  many.varint(std::uint64_t{1} << 40);
   EXPECT_FALSE(decode_command(many.view()));
 
   ByteWriter long_key;
   long_key.raw(view_of(std::string_view{"\1\0\0", 3}));
-  long_key.string(view_of(std::string(65537, 'k')));
-  long_key.string(view_of("v"));
+  long_key.varbytes(view_of(std::string(65537, 'k')));
+  long_key.varbytes(view_of("v"));
   EXPECT_FALSE(decode_command(long_key.view()));
 
   const auto needless_zero = decode_command(view_of(std::string_view{"\1\0\0\x81\0k\1v", 8}));

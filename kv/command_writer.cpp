@@ -63,7 +63,7 @@ class CommandWriter {
 
   void operator()(const AddCommand& command) {
     key(command.key);
-    into_.fixed64(static_cast<std::uint64_t>(command.by));
+    into_.u64(static_cast<std::uint64_t>(command.by));
   }
 
   void operator()(const AppendCommand& command) {
@@ -100,7 +100,7 @@ class CommandWriter {
 
   void operator()(const SetRangeCommand& command) {
     key(command.key);
-    into_.number(command.offset);
+    into_.varint(command.offset);
     value(command.value);
   }
 
@@ -128,41 +128,41 @@ class CommandWriter {
   void operator()(const TransactionCommand& command) {
     PROA_ASSERT(command.steps.size() <= kStepsPerTransactionMax);
     if (version_ >= kCommandVersion2) watched(command.watched);
-    into_.number(command.steps.size());
+    into_.varint(command.steps.size());
     for (const Step& step : command.steps) {
       const auto* const query = std::get_if<QueryStep>(&step);
-      into_.byte(query == nullptr ? static_cast<std::uint8_t>(step.index())
-                                  : static_cast<std::uint8_t>(
-                                        kQueryStep + static_cast<std::uint8_t>(query->kind)));
+      into_.u8(query == nullptr ? static_cast<std::uint8_t>(step.index())
+                                : static_cast<std::uint8_t>(
+                                      kQueryStep + static_cast<std::uint8_t>(query->kind)));
       std::visit(*this, step);
     }
   }
 
  private:
-  void flags(unsigned bits) { into_.byte(static_cast<std::uint8_t>(bits)); }
+  void flags(unsigned bits) { into_.u8(static_cast<std::uint8_t>(bits)); }
   void key(ByteView text) {
     PROA_ASSERT(text.size() <= kKeyBytesMax);
-    into_.string(text);
+    into_.varbytes(text);
   }
   void value(ByteView text) {
     PROA_ASSERT(text.size() <= kValueBytesMax);
-    into_.string(text);
+    into_.varbytes(text);
   }
   void count(std::size_t number) {
     PROA_ASSERT(number > 0);
     PROA_ASSERT(number <= kKeysPerCommandMax);
-    into_.number(number);
+    into_.varint(number);
   }
   void expiry(const Expiry& expiry) {
     const bool has_time = expiry.kind == ExpiryKind::after || expiry.kind == ExpiryKind::at;
-    if (has_time) into_.fixed64(static_cast<std::uint64_t>(expiry.milliseconds));
+    if (has_time) into_.u64(static_cast<std::uint64_t>(expiry.milliseconds));
   }
   void watched(const std::vector<WatchedKey>& keys) {
     PROA_ASSERT(keys.size() <= kKeysPerCommandMax);
-    into_.number(keys.size());
+    into_.varint(keys.size());
     for (const WatchedKey& one : keys) {
       key(one.key);
-      into_.fixed64(static_cast<std::uint64_t>(one.version));
+      into_.u64(static_cast<std::uint64_t>(one.version));
     }
   }
 
@@ -173,32 +173,32 @@ class CommandWriter {
 }  // namespace
 
 void put_query(ByteWriter& into, const QueryStep& query) {
-  into.number(query.keys.size());
+  into.varint(query.keys.size());
   for (const ByteView key : query.keys) {
     PROA_ASSERT(key.size() <= kKeyBytesMax);
-    into.string(key);
+    into.varbytes(key);
   }
   if (!has_arguments(query.kind)) return;
   for (const std::int64_t number : query.numbers)
-    into.fixed64(static_cast<std::uint64_t>(number));
+    into.u64(static_cast<std::uint64_t>(number));
   const bool has_pattern = query.pattern.data() != nullptr;
-  into.byte(has_pattern ? 1 : 0);
-  if (has_pattern) into.string(query.pattern);
+  into.u8(has_pattern ? 1 : 0);
+  if (has_pattern) into.varbytes(query.pattern);
 }
 
 SharedBytes encode_command(const Command& command) {
   ByteWriter bytes;
   const std::uint8_t version =
       std::visit(NeedsVersion2{}, command) ? kCommandVersion2 : kCommandVersion1;
-  bytes.byte(version);
-  bytes.byte(static_cast<std::uint8_t>(command.index()));
+  bytes.u8(version);
+  bytes.u8(static_cast<std::uint8_t>(command.index()));
   std::visit(CommandWriter{bytes, version}, command);
   return bytes.take();
 }
 
 SharedBytes encode_query(const Query& query) {
   ByteWriter bytes;
-  bytes.byte(static_cast<std::uint8_t>(query.kind));
+  bytes.u8(static_cast<std::uint8_t>(query.kind));
   put_query(bytes, step_of(query));
   return bytes.take();
 }

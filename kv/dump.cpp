@@ -5,12 +5,13 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
-#include "kv/detail/byte_reader.hpp"
-#include "kv/detail/byte_writer.hpp"
 #include "kv/integer.hpp"
 #include "kv/limits.hpp"
+#include "proa/base/detail/byte_reader.hpp"
+#include "proa/base/detail/byte_writer.hpp"
 
 namespace proa::kv {
 namespace {
@@ -64,32 +65,27 @@ std::uint64_t crc64(ByteView bytes) {
   return crc;
 }
 
-void put_little_endian(ByteWriter& into, std::uint64_t value, std::size_t bytes) {
-  for (std::size_t i = 0; i < bytes; ++i)
-    into.byte(static_cast<std::uint8_t>(value >> (8 * i)));
-}
-
 /// False: the text is no integer of up to 4 bytes.
 bool put_integer(ByteWriter& into, std::string_view text) {
   const auto value = parse_integer(text);
   if (!value || *value < INT32_MIN || *value > INT32_MAX) return false;
   const bool is_8 = *value >= INT8_MIN && *value <= INT8_MAX;
   const bool is_16 = *value >= INT16_MIN && *value <= INT16_MAX;
-  into.byte(is_8 ? kInteger8 : is_16 ? kInteger16 : kInteger32);
-  put_little_endian(into, static_cast<std::uint64_t>(*value), is_8 ? 1 : is_16 ? 2 : 4);
+  into.u8(is_8 ? kInteger8 : is_16 ? kInteger16 : kInteger32);
+  into.raw(ByteView{little_endian(static_cast<std::uint32_t>(*value))}.first(is_8    ? 1
+                                                                             : is_16 ? 2
+                                                                                     : 4));
   return true;
 }
 
 void put_length(ByteWriter& into, std::size_t length) {
   if (length < kLength14) {
-    into.byte(static_cast<std::uint8_t>(length));
+    into.u8(static_cast<std::uint8_t>(length));
   } else if (length < std::size_t{1} << 14) {
-    into.byte(static_cast<std::uint8_t>(kLength14 | (length >> 8)));
-    into.byte(static_cast<std::uint8_t>(length));
+    into.u8(static_cast<std::uint8_t>(kLength14 | (length >> 8)));
+    into.u8(static_cast<std::uint8_t>(length));
   } else {
-    into.byte(kLength32);
-    for (int shift = 24; shift >= 0; shift -= 8)
-      into.byte(static_cast<std::uint8_t>(length >> shift));
+    into.u8(kLength32).raw(big_endian(static_cast<std::uint32_t>(length)));
   }
 }
 
@@ -151,12 +147,12 @@ class StringReader {
   explicit StringReader(ByteView bytes) : from_(bytes) {}
 
   Result<SharedBytes> string() {
-    PROA_TRY(const std::uint8_t first, from_.byte());
+    const std::uint8_t first = from_.u8();
     if (first >= kInteger8) return encoded(first);
     PROA_TRY(const std::size_t bytes, length(first));
-    PROA_TRY(const ByteView text, from_.raw(bytes));
-    return SharedBytes::copy_of(text);
+    return SharedBytes::copy_of(from_.raw(bytes));
   }
+  bool is_cut_off() const { return from_.failed(); }
 
  private:
   Result<SharedBytes> encoded(std::uint8_t kind) {
@@ -166,34 +162,25 @@ class StringReader {
     if (kind != kCompressed) return damaged();
     PROA_TRY(const std::size_t compressed, length());
     PROA_TRY(const std::size_t bytes, length());
-    PROA_TRY(const ByteView input, from_.raw(compressed));
+    const ByteView input = from_.raw(compressed);
     PROA_TRY(std::string text, decompress(input, bytes));
     return SharedBytes::take(std::move(text));
   }
 
   template <class Integer>
-  Result<SharedBytes> integer() {
-    std::uint64_t value = 0;
-    for (std::size_t i = 0; i < sizeof(Integer); ++i) {
-      PROA_TRY(const std::uint8_t byte, from_.byte());
-      value |= std::uint64_t{byte} << (8 * i);
-    }
-    return SharedBytes::copy_of(std::to_string(static_cast<Integer>(value)));
+  SharedBytes integer() {
+    const auto value = static_cast<Integer>(from_.fixed<std::make_unsigned_t<Integer>>());
+    return SharedBytes::copy_of(std::to_string(value));
   }
 
-  Result<std::size_t> length() {
-    PROA_TRY(const std::uint8_t first, from_.byte());
-    return length(first);
-  }
+  Result<std::size_t> length() { return length(from_.u8()); }
 
   Result<std::size_t> length(std::uint8_t first) {
     std::size_t bytes = first & (kLength14 - 1U);
     if (first > kLength32) return damaged();
     const int more = first == kLength32 ? 4 : first >= kLength14 ? 1 : 0;
-    for (int i = 0; i < more; ++i) {
-      PROA_TRY(const std::uint8_t byte, from_.byte());
-      bytes = (bytes << 8) | byte;
-    }
+    for (int i = 0; i < more; ++i)
+      bytes = (bytes << 8) | from_.u8();
     if (bytes > kValueBytesMax) return damaged();
     return bytes;
   }
@@ -206,13 +193,13 @@ class StringReader {
 SharedBytes dump_of(ByteView value) {
   ByteWriter bytes;
   bytes.reserve(value.size() + kDumpFramingBytesMax);
-  bytes.byte(kString);
+  bytes.u8(kString);
   if (!put_integer(bytes, text_of(value))) {
     put_length(bytes, value.size());
     bytes.raw(value);
   }
-  put_little_endian(bytes, kVersion, kVersionBytes);
-  bytes.fixed64(crc64(bytes.view()));
+  bytes.u16(kVersion);
+  bytes.u64(crc64(bytes.view()));
   return bytes.take();
 }
 
@@ -220,7 +207,7 @@ std::variant<SharedBytes, Refusal> restored(ByteView dump) {
   Refusal wrong{"ERR DUMP payload version or checksum are wrong"};
   if (dump.size() < kVersionBytes + kChecksumBytes) return wrong;
   const std::size_t checked = dump.size() - kChecksumBytes;
-  if (ByteReader{dump.subspan(checked)}.fixed64().value() != crc64(dump.first(checked))) {
+  if (ByteReader{dump.subspan(checked)}.u64() != crc64(dump.first(checked))) {
     return wrong;
   }
   const ByteView value = dump.first(checked - kVersionBytes);
@@ -229,7 +216,7 @@ std::variant<SharedBytes, Refusal> restored(ByteView dump) {
   }
   StringReader from{value.subspan(1)};
   auto text = from.string();
-  if (!text) return Refusal{"ERR Bad data format"};
+  if (!text || from.is_cut_off()) return Refusal{"ERR Bad data format"};
   return std::move(text).value();
 }
 

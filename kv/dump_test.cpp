@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "kv/detail/byte_writer.hpp"
 #include "kv/detail/test_support.hpp"
+#include "proa/base/detail/byte_writer.hpp"
 #include "proa/base/detail/hex.hpp"
 
 // tests/kv compares dumps with those of redis-server.
@@ -22,22 +22,22 @@ Reply restored_text(std::string_view dump) {
 /// Restores a dump with a right checksum, which says that `compressed` expands to so many bytes.
 Reply expanded(std::string_view compressed, std::size_t bytes) {
   ByteWriter dump;
-  dump.byte(0);
-  dump.byte(0xC3);
+  dump.u8(0);
+  dump.u8(0xC3);
   for (const std::size_t length : {compressed.size(), bytes}) {
-    dump.byte(static_cast<std::uint8_t>(0x40 | (length >> 8)));
-    dump.byte(static_cast<std::uint8_t>(length));
+    dump.u8(static_cast<std::uint8_t>(0x40 | (length >> 8)));
+    dump.u8(static_cast<std::uint8_t>(length));
   }
   dump.raw(view_of(compressed));
-  dump.byte(10);
-  dump.byte(0);
+  dump.u8(10);
+  dump.u8(0);
   std::uint64_t crc = 0;
   for (const std::byte byte : dump.view()) {
     crc ^= static_cast<std::uint8_t>(byte);
     for (int bit = 0; bit < 8; ++bit)
       crc = (crc >> 1) ^ (crc % 2 == 1 ? 0x95AC9329AC4BC9B5U : 0);
   }
-  dump.fixed64(crc);
+  dump.u64(crc);
   return restored_text(text_of(dump.view()));
 }
 

@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "kv/detail/byte_reader.hpp"
-#include "kv/detail/byte_writer.hpp"
 #include "kv/limits.hpp"
 #include "proa/base/assert.hpp"
+#include "proa/base/detail/byte_reader.hpp"
+#include "proa/base/detail/byte_writer.hpp"
 
 namespace proa::kv {
 namespace {
@@ -26,47 +26,47 @@ Kind kind_of(const StepReply& reply) {
 
 void put(ByteWriter&, const Ok&) {}
 void put(ByteWriter&, const Nil&) {}
-void put(ByteWriter& into, std::int64_t value) { into.fixed64(static_cast<std::uint64_t>(value)); }
-void put(ByteWriter& into, const SharedBytes& value) { into.string(value); }
+void put(ByteWriter& into, std::int64_t value) { into.u64(static_cast<std::uint64_t>(value)); }
+void put(ByteWriter& into, const SharedBytes& value) { into.varbytes(value); }
 void put(ByteWriter& into, const Values& values) {
-  into.number(values.size());
+  into.varint(values.size());
   for (const auto& value : values) {
-    into.byte(value ? 1 : 0);
-    if (value) into.string(*value);
+    into.u8(value ? 1 : 0);
+    if (value) into.varbytes(*value);
   }
 }
 void put(ByteWriter& into, const Refusal& refusal) {
   PROA_ASSERT(refusal.text.size() <= kRefusalBytesMax);
-  into.string(view_of(refusal.text));
+  into.varbytes(view_of(refusal.text));
 }
 
-void put(ByteWriter& into, const ArrayHead& array) { into.number(array.elements); }
-void put(ByteWriter& into, const MapHead& map) { into.number(map.pairs); }
+void put(ByteWriter& into, const ArrayHead& array) { into.varint(array.elements); }
+void put(ByteWriter& into, const MapHead& map) { into.varint(map.pairs); }
 void put(ByteWriter& into, const Word& word) {
   PROA_ASSERT(word.text.size() <= kWordBytesMax);
-  into.string(view_of(word.text));
+  into.varbytes(view_of(word.text));
 }
 void put(ByteWriter& into, const Parts& parts) {
-  into.number(parts.all.size());
+  into.varint(parts.all.size());
   for (const Part& part : parts.all) {
-    into.byte(static_cast<std::uint8_t>(part.index()));
+    into.u8(static_cast<std::uint8_t>(part.index()));
     std::visit([&](const auto& one) { put(into, one); }, part);
   }
 }
 
 void put(ByteWriter& into, const Replies& replies) {
-  into.number(replies.all.size());
+  into.varint(replies.all.size());
   for (const StepReply& step : replies.all) {
-    into.byte(static_cast<std::uint8_t>(kind_of(step)));
+    into.u8(static_cast<std::uint8_t>(kind_of(step)));
     std::visit([&](const auto& one) { put(into, one); }, step);
   }
 }
 
 Result<StepReply> get_values(ByteReader& from, const SharedBytes& whole) {
-  PROA_TRY(const std::uint64_t count, from.number(kKeysPerCommandMax));
+  const std::uint64_t count = from.varint(kKeysPerCommandMax);
   Values values;
-  for (std::uint64_t i = 0; i < count; ++i) {
-    PROA_TRY(const std::uint8_t present, from.byte());
+  for (std::uint64_t i = 0; i < count && !from.failed(); ++i) {
+    const std::uint8_t present = from.u8();
     if (present > 1)
       return fail(Errc::corrupt,
                   "a list of values with the unknown mark " + std::to_string(present));
@@ -74,51 +74,42 @@ Result<StepReply> get_values(ByteReader& from, const SharedBytes& whole) {
       values.emplace_back(std::nullopt);
       continue;
     }
-    PROA_TRY(const ByteView value, from.string(kValueBytesMax));
+    const ByteView value = from.varbytes(kValueBytesMax);
     values.emplace_back(SharedBytes{whole.owner(), value});
   }
   return StepReply{std::move(values)};
 }
 
 Result<Part> get_part(ByteReader& from, const SharedBytes& whole) {
-  PROA_TRY(const std::uint8_t kind, from.byte());
+  const std::uint8_t kind = from.u8();
   switch (static_cast<PartKind>(kind)) {
-    case PartKind::array: {
-      PROA_TRY(const std::uint64_t elements, from.number(kPartsMax));
-      return Part{ArrayHead{elements}};
-    }
-    case PartKind::map: {
-      PROA_TRY(const std::uint64_t pairs, from.number(kPartsMax));
-      return Part{MapHead{pairs}};
-    }
-    case PartKind::integer: {
-      PROA_TRY(const std::uint64_t value, from.fixed64());
-      return Part{static_cast<std::int64_t>(value)};
-    }
-    case PartKind::value: {
-      PROA_TRY(const ByteView value, from.string(kValueBytesMax));
-      return Part{SharedBytes{whole.owner(), value}};
-    }
-    case PartKind::word: {
-      PROA_TRY(const ByteView text, from.string(kWordBytesMax));
-      return Part{Word{std::string{text_of(text)}}};
-    }
+    case PartKind::array:
+      return Part{ArrayHead{from.varint(kPartsMax)}};
+    case PartKind::map:
+      return Part{MapHead{from.varint(kPartsMax)}};
+    case PartKind::integer:
+      return Part{static_cast<std::int64_t>(from.u64())};
+    case PartKind::value:
+      return Part{SharedBytes{whole.owner(), from.varbytes(kValueBytesMax)}};
+    case PartKind::word:
+      return Part{Word{std::string{text_of(from.varbytes(kWordBytesMax))}}};
   }
   return fail(Errc::corrupt, "a part of a reply has the unknown kind " + std::to_string(kind));
 }
 
 /// Checks that the parts are one whole reply: a client would wait for missing ones.
 Result<StepReply> get_parts(ByteReader& from, const SharedBytes& whole) {
-  PROA_TRY(const std::uint64_t count, from.number(kPartsMax));
+  const std::uint64_t count = from.varint(kPartsMax);
   Parts parts;
   std::uint64_t expected = 1;
-  for (std::uint64_t i = 0; i < count && expected > 0; ++i) {
+  for (std::uint64_t i = 0; i < count && expected > 0 && !from.failed(); ++i) {
     PROA_TRY(Part part, get_part(from, whole));
     --expected;
     if (const auto* const array = std::get_if<ArrayHead>(&part)) expected += array->elements;
     if (const auto* const map = std::get_if<MapHead>(&part)) expected += 2 * map->pairs;
     parts.all.push_back(std::move(part));
   }
+  PROA_TRY(from.finish_stored());
   if (expected > 0 || parts.all.size() != count)
     return fail(Errc::corrupt, "a reply whose parts do not fit together");
   return StepReply{std::move(parts)};
@@ -130,18 +121,13 @@ Result<StepReply> get_one(ByteReader& from, std::uint8_t kind, const SharedBytes
       return StepReply{Ok{}};
     case Kind::nil:
       return StepReply{Nil{}};
-    case Kind::integer: {
-      PROA_TRY(const std::uint64_t value, from.fixed64());
-      return StepReply{static_cast<std::int64_t>(value)};
-    }
-    case Kind::value: {
-      PROA_TRY(const ByteView value, from.string(kValueBytesMax + kDumpFramingBytesMax));
-      return StepReply{SharedBytes{whole.owner(), value}};
-    }
-    case Kind::refusal: {
-      PROA_TRY(const ByteView text, from.string(kRefusalBytesMax));
-      return StepReply{Refusal{std::string{text_of(text)}}};
-    }
+    case Kind::integer:
+      return StepReply{static_cast<std::int64_t>(from.u64())};
+    case Kind::value:
+      return StepReply{
+          SharedBytes{whole.owner(), from.varbytes(kValueBytesMax + kDumpFramingBytesMax)}};
+    case Kind::refusal:
+      return StepReply{Refusal{std::string{text_of(from.varbytes(kRefusalBytesMax))}}};
     case Kind::values:
       return get_values(from, whole);
     case Kind::parts:
@@ -153,10 +139,10 @@ Result<StepReply> get_one(ByteReader& from, std::uint8_t kind, const SharedBytes
 }
 
 Result<Reply> get_replies(ByteReader& from, const SharedBytes& whole) {
-  PROA_TRY(const std::uint64_t count, from.number(kStepsPerTransactionMax));
+  const std::uint64_t count = from.varint(kStepsPerTransactionMax);
   Replies replies;
-  for (std::uint64_t i = 0; i < count; ++i) {
-    PROA_TRY(const std::uint8_t kind, from.byte());
+  for (std::uint64_t i = 0; i < count && !from.failed(); ++i) {
+    const std::uint8_t kind = from.u8();
     PROA_TRY(StepReply reply, get_one(from, kind, whole));
     replies.all.push_back(std::move(reply));
   }
@@ -200,14 +186,14 @@ std::size_t encoded_bytes(const Reply& reply) { return std::visit(Measure{}, rep
 
 SharedBytes encode_reply(const Reply& reply) {
   ByteWriter bytes;
-  bytes.byte(static_cast<std::uint8_t>(reply.index()));
+  bytes.u8(static_cast<std::uint8_t>(reply.index()));
   std::visit([&](const auto& one) { put(bytes, one); }, reply);
   return bytes.take();
 }
 
 Result<Reply> decode_reply(const SharedBytes& bytes) {
   ByteReader from{bytes};
-  PROA_TRY(const std::uint8_t kind, from.byte());
+  const std::uint8_t kind = from.u8();
   const bool of_steps = kind == static_cast<std::uint8_t>(Kind::replies);
   Reply reply;
   if (of_steps) {
@@ -216,7 +202,8 @@ Result<Reply> decode_reply(const SharedBytes& bytes) {
     PROA_TRY(StepReply one, get_one(from, kind, bytes));
     reply = reply_of(std::move(one));
   }
-  PROA_TRY(from.expect_end());
+  from.expect_end();
+  PROA_TRY(from.finish_stored());
   return reply;
 }
 

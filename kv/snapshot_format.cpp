@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "kv/detail/byte_reader.hpp"
-#include "kv/detail/byte_writer.hpp"
 #include "kv/limits.hpp"
 #include "proa/base/checksum.hpp"
+#include "proa/base/detail/byte_reader.hpp"
+#include "proa/base/detail/byte_writer.hpp"
 
 namespace proa::kv {
 namespace {
@@ -30,8 +30,8 @@ constexpr UnixTime kFirstDeadline{1};  ///< 0 means that there is none
 Result<void> write_block(ByteWriter& records, std::uint32_t& chain, SnapshotSink& sink) {
   chain = crc32c(records.view(), chain);
   ByteWriter head;
-  head.fixed32(static_cast<std::uint32_t>(records.size()));
-  head.fixed32(chain);
+  head.u32(static_cast<std::uint32_t>(records.size()));
+  head.u32(chain);
   PROA_TRY(sink.write(head.view()));
   if (records.size() > 0) PROA_TRY(sink.write(records.view()));
   records.clear();
@@ -66,21 +66,21 @@ Result<Header> read_header(ByteSource& source) {
                 "not a snapshot of the key-value store: it does not start with `proa kv`");
   }
   ByteReader from{ByteView{bytes}.subspan(kMagic.size())};
-  PROA_TRY(const std::uint32_t version, from.fixed32());
+  const std::uint32_t version = from.u32();
   if (version != kVersion1 && version != kVersion2) {
     return fail(Errc::unsupported_protocol,
                 "the snapshot of the key-value store has version " + std::to_string(version) +
                     ", this server reads up to " + std::to_string(kVersion2) +
                     "; install the version that wrote it");
   }
-  PROA_TRY(const std::uint64_t keys, from.fixed64());
+  const std::uint64_t keys = from.u64();
   Header header{.keys = keys, .checksum = crc32c(bytes)};
   if (version == kVersion1) return header;
   std::array<std::byte, kHeaderBytesOfVersion2> more = {};
   PROA_TRY(read_exactly(source, more));
   ByteReader from_more{more};
-  PROA_TRY(const std::uint64_t milliseconds, from_more.fixed64());
-  PROA_TRY(header.forgotten.value, from_more.fixed64());
+  const std::uint64_t milliseconds = from_more.u64();
+  header.forgotten.value = from_more.u64();
   if (milliseconds > static_cast<std::uint64_t>(kClockMax.milliseconds)) {
     return fail(Errc::corrupt, "the snapshot has the impossible time " +
                                    std::to_string(milliseconds) +
@@ -92,27 +92,29 @@ Result<Header> read_header(ByteSource& source) {
 }
 
 Result<void> read_record(ByteReader& from, StoredState& into) {
-  PROA_TRY(const std::uint8_t type, from.byte());
+  const std::uint8_t type = from.u8();
   const bool is_deleted = type == kDeletedKey && into.log_time;
   if (type != kString && !is_deleted) {
     return fail(Errc::unsupported_protocol,
                 "the snapshot holds a value of type " + std::to_string(type) +
                     ", this server knows strings; install the version that wrote it");
   }
-  PROA_TRY(const std::uint64_t modified, from.number(UINT64_MAX));
+  const std::uint64_t modified = from.varint();
   if (is_deleted) {
-    PROA_TRY(const std::uint32_t hash, from.fixed32());
+    const std::uint32_t hash = from.u32();
+    PROA_TRY(from.finish_stored());
     into.table.add_deleted({.hash = hash, .modified = LogIndex{modified}});
     return {};
   }
   UnixTime deadline = {};
   if (into.log_time) {
-    PROA_TRY(const std::uint64_t stored, from.number(INT64_MAX));
+    const std::uint64_t stored = from.varint(INT64_MAX);
     const std::int64_t moved = static_cast<std::int64_t>(stored) - into.milliseconds_back;
     if (stored != 0) deadline = std::max(UnixTime{moved}, kFirstDeadline);
   }
-  PROA_TRY(const ByteView key, from.string(kKeyBytesMax));
-  PROA_TRY(const ByteView value, from.string(kValueBytesMax));
+  const ByteView key = from.varbytes(kKeyBytesMax);
+  const ByteView value = from.varbytes(kValueBytesMax);
+  PROA_TRY(from.finish_stored());
   into.table.load(key, {.value = SharedBytes::copy_of(value), .modified = LogIndex{modified}},
                   deadline);
   return {};
@@ -123,8 +125,8 @@ Result<std::vector<std::byte>> read_block(ByteSource& source, std::uint32_t& cha
   std::array<std::byte, kBlockHeadBytes> head = {};
   PROA_TRY(read_exactly(source, head));
   ByteReader from{head};
-  PROA_TRY(const std::uint32_t bytes, from.fixed32());
-  PROA_TRY(const std::uint32_t checksum, from.fixed32());
+  const std::uint32_t bytes = from.u32();
+  const std::uint32_t checksum = from.u32();
   if (bytes > kBlockBytesMax) {
     return fail(Errc::corrupt, "a block of the snapshot has a size of " + std::to_string(bytes) +
                                    " bytes, above the limit of " + std::to_string(kBlockBytesMax) +
@@ -148,29 +150,29 @@ Result<void> write_snapshot(const TableImage& image, std::optional<UnixTime> log
                             SnapshotSink& sink) {
   ByteWriter bytes;
   bytes.raw(view_of(kMagic));
-  bytes.fixed32(log_time ? kVersion2 : kVersion1);
-  bytes.fixed64(image.size());
+  bytes.u32(log_time ? kVersion2 : kVersion1);
+  bytes.u64(image.size());
   if (log_time) {
-    bytes.fixed64(static_cast<std::uint64_t>(log_time->milliseconds));
-    bytes.fixed64(image.deleted().forgotten().value);
+    bytes.u64(static_cast<std::uint64_t>(log_time->milliseconds));
+    bytes.u64(image.deleted().forgotten().value);
   }
   std::uint32_t chain = crc32c(bytes.view());
   PROA_TRY(sink.write(bytes.view()));
   bytes.clear();
   for (const DeletedKeys::Key& key : image.deleted().keys()) {
     if (key.modified == LogIndex{}) continue;
-    bytes.byte(kDeletedKey);
-    bytes.number(key.modified.value);
-    bytes.fixed32(key.hash);
+    bytes.u8(kDeletedKey);
+    bytes.varint(key.modified.value);
+    bytes.u32(key.hash);
   }
   const auto write_keys = [&](const Bucket& bucket) -> Result<void> {
     bucket.prefetch_records();
     for (const Record::Owner& record : bucket.records()) {
-      bytes.byte(kString);
-      bytes.number(record->item.modified.value);
-      if (log_time) bytes.number(static_cast<std::uint64_t>(record->deadline.milliseconds));
-      bytes.string(view_of(record->key().text));
-      bytes.string(record->item.value);
+      bytes.u8(kString);
+      bytes.varint(record->item.modified.value);
+      if (log_time) bytes.varint(static_cast<std::uint64_t>(record->deadline.milliseconds));
+      bytes.varbytes(view_of(record->key().text));
+      bytes.varbytes(record->item.value);
       if (bytes.size() >= kBlockBytes) PROA_TRY(write_block(bytes, chain, sink));
     }
     return {};

@@ -3,8 +3,8 @@
 #include <cstdint>
 
 #include "kv/command.hpp"
-#include "kv/detail/byte_reader.hpp"
-#include "kv/detail/byte_writer.hpp"
+#include "proa/base/detail/byte_reader.hpp"
+#include "proa/base/detail/byte_writer.hpp"
 
 // What the writer and the reader of commands share; command.hpp describes the encoding.
 

@@ -11,8 +11,6 @@ namespace proa {
 namespace {
 
 using store::HeaderState;
-using store::LittleEndianReader;
-using store::LittleEndianWriter;
 
 constexpr store::HeaderKind kSlotHeader{.magic = 0x54535250, .format = 1};  // "PRST"
 constexpr std::uint16_t kSlotHeaderBytes = 32;
@@ -21,23 +19,19 @@ constexpr std::uint64_t kSlotBytesMin = FileStableStore::kBytesMax + kSlotHeader
 
 template <class Values>
 std::vector<std::byte> encode_values(const Values& values) {
-  LittleEndianWriter body;
-  body.put(static_cast<std::uint32_t>(values.size()));
+  ByteWriter body;
+  body.u32(static_cast<std::uint32_t>(values.size()));
   for (const auto& [key, value] : values) {
-    body.put_string(view_of(key));
-    body.put_string(value);
+    body.text(key).bytes(value);
   }
-  return std::move(body).take();
+  return body.copy();
 }
 
 /// Header and body, padded with zeros to whole blocks.
 std::vector<std::byte> encode_slot(ByteView body, std::uint64_t sequence, std::uint64_t block,
                                    std::uint64_t slot_bytes) {
-  LittleEndianWriter header = store::begin_header(kSlotHeader, kSlotHeaderBytes);
-  header.put(sequence);
-  header.put(static_cast<std::uint32_t>(body.size()));
-  header.put(crc32c(body));
-  header.put(std::uint32_t{0});
+  ByteWriter header = store::begin_header(kSlotHeader, kSlotHeaderBytes);
+  header.u64(sequence).u32(static_cast<std::uint32_t>(body.size())).u32(crc32c(body)).u32(0);
   std::vector<std::byte> slot = store::end_header(std::move(header));
   slot.append_range(body);
   slot.resize(std::min<std::uint64_t>((slot.size() + block - 1) / block * block, slot_bytes));
@@ -135,21 +129,21 @@ Result<FileStableStore::Slot> FileStableStore::read_slot(std::size_t number) con
   Slot slot{.state = store::check_header(bytes, kSlotHeader)};
   if (slot.state != HeaderState::ok) return slot;
 
-  LittleEndianReader header = store::fields_of(bytes);
-  slot.sequence = header.get<std::uint64_t>();
-  const auto body_bytes = header.get<std::uint32_t>();
-  const auto body_crc = header.get<std::uint32_t>();
+  ByteReader header = store::fields_of(bytes);
+  slot.sequence = header.u64();
+  const auto body_bytes = header.u32();
+  const auto body_crc = header.u32();
   slot.state = HeaderState::damaged;
-  if (!header.ok() || body_bytes > bytes.size() - kSlotHeaderBytes) return slot;
+  if (header.failed() || body_bytes > bytes.size() - kSlotHeaderBytes) return slot;
   const ByteView body = ByteView{bytes}.subspan(kSlotHeaderBytes, body_bytes);
   if (crc32c(body) != body_crc) return slot;
 
-  LittleEndianReader reader(body);
-  for (auto left = reader.get<std::uint32_t>(); left > 0 && reader.ok(); --left) {
-    std::string key{text_of(reader.get_string())};
-    slot.values[std::move(key)] = SharedBytes::copy_of(reader.get_string());
+  ByteReader reader(body);
+  for (auto left = reader.u32(); left > 0 && !reader.failed(); --left) {
+    std::string key = reader.text();
+    slot.values[std::move(key)] = SharedBytes::copy_of(reader.bytes());
   }
-  if (reader.at_end()) slot.state = HeaderState::ok;
+  if (reader.at_end() && !reader.failed()) slot.state = HeaderState::ok;
   return slot;
 }
 

@@ -47,7 +47,7 @@ Result<Configuration> load_former_members(FileSystem& files, const std::string& 
   CallReader fields{body};
   const LogPosition recovered{.term = {fields.u64()}, .index = {fields.u64()}};
   Configuration members;
-  while (fields.left() > 0 && !fields.failed())
+  while (!fields.at_end())
     members.servers.push_back(fields.server());
   if (fields.failed() || crc != crc32c(body)) {
     return refused(Errc::corrupt, path +

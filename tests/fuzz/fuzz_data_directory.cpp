@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "proa/base/detail/byte_order.hpp"
+#include "proa/base/detail/byte_reader.hpp"
 #include "proa/node/bootstrap.hpp"
 #include "proa/node/recover.hpp"
-#include "proa/store/format/little_endian.hpp"
 #include "proa/store/storage.hpp"
 #include "tests/fuzz/machine.hpp"
 #include "tests/fuzz/stored_files.hpp"
@@ -61,13 +61,13 @@ StoredFiles intact_files() {
 }
 
 /// One change takes 6 bytes: the part, the offset in it, the kind of change and a number.
-void change(std::span<const std::span<std::byte>> parts, store::LittleEndianReader& input) {
-  const std::span<std::byte> part = parts[input.get<std::uint8_t>() % parts.size()];
-  std::size_t offset = input.get<std::uint16_t>() % part.size();
-  const unsigned kind = input.get<std::uint8_t>() % 4U;
-  const std::uint64_t byte = input.get<std::uint8_t>();
+void change(std::span<const std::span<std::byte>> parts, ByteReader& input) {
+  const std::span<std::byte> part = parts[input.u8() % parts.size()];
+  std::size_t offset = input.u16() % part.size();
+  const unsigned kind = input.u8() % 4U;
+  const std::uint64_t byte = input.u8();
   const std::uint64_t small = byte < 128 ? byte : byte - 256;  // may wrap around
-  const auto bits = input.get<std::uint8_t>() % 64;
+  const auto bits = input.u8() % 64;
   if (kind != 0) offset -= offset % 4;
   const std::span<std::byte> number = part.subspan(offset).first(
       std::min<std::size_t>(part.size() - offset, kind == 0 ? 1 : sizeof(std::uint64_t)));
@@ -106,9 +106,9 @@ void test(ByteView bytes) {
   static const StoredFiles kIntact = intact_files();
   StoredFiles stored = kIntact;
   const std::vector<std::span<std::byte>> parts = stored.parts();
-  store::LittleEndianReader input{bytes};
-  const auto plan = static_cast<Plan>(input.get<std::uint8_t>() % kPlans);
-  for (std::size_t count = 0; count < kChangesMax && input.ok() && !input.at_end(); ++count)
+  ByteReader input{bytes};
+  const auto plan = static_cast<Plan>(input.u8() % kPlans);
+  for (std::size_t count = 0; count < kChangesMax && !input.at_end(); ++count)
     change(parts, input);
   World world;
   Machine machine{world, kVoter};

@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <string>
 
-#include "kv/detail/byte_writer.hpp"
 #include "kv/detail/dump.hpp"
 #include "kv/detail/test_support.hpp"
 #include "proa/base/checksum.hpp"
+#include "proa/base/detail/byte_writer.hpp"
 #include "server/redis/reply_writer.hpp"
 #include "server/replica/forwarded_messages.hpp"
 
@@ -72,20 +72,20 @@ void test_dump(const SharedBytes& input) {
 /// A snapshot of one block with correct checksums. `header` decides version and number of keys.
 std::string snapshot_with(std::uint8_t header, ByteView records) {
   const bool is_version_2 = header % 2 == 0;
-  kv::ByteWriter bytes;
+  ByteWriter bytes;
   bytes.raw(view_of("proa kv\n"));
-  bytes.fixed32(is_version_2 ? 2 : 1);
-  bytes.fixed64(header / 2 % 4);
+  bytes.u32(is_version_2 ? 2 : 1);
+  bytes.u64(header / 2 % 4);
   if (is_version_2) {
-    bytes.fixed64(64);  // the time: some deadlines of one byte have passed
-    bytes.fixed64(0);
+    bytes.u64(64);  // the time: some deadlines of one byte have passed
+    bytes.u64(0);
   }
   const std::uint32_t checksum = crc32c(records, crc32c(bytes.view()));
-  bytes.fixed32(static_cast<std::uint32_t>(records.size()));
-  bytes.fixed32(checksum);
+  bytes.u32(static_cast<std::uint32_t>(records.size()));
+  bytes.u32(checksum);
   bytes.raw(records);
-  bytes.fixed32(0);
-  bytes.fixed32(checksum);
+  bytes.u32(0);
+  bytes.u32(checksum);
   return std::string{text_of(bytes.view())};
 }
 

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "proa/store/format/little_endian.hpp"
+#include "proa/base/detail/byte_reader.hpp"
 #include "proa/wire/entry_codec.hpp"
 #include "tests/fuzz/machine.hpp"
 
@@ -31,8 +31,8 @@ class Values {
  public:
   explicit Values(ByteView input) : input_(input) {}
 
-  bool has_more() const { return input_.ok() && !input_.at_end(); }
-  std::size_t below(std::size_t count) { return input_.get<std::uint8_t>() % count; }
+  bool has_more() const { return !input_.at_end(); }
+  std::size_t below(std::size_t count) { return input_.u8() % count; }
   bool flag() { return below(2) == 1; }
 
   /// Mostly near `usual`; sometimes near 0, or huge.
@@ -83,7 +83,7 @@ class Values {
     return SharedBytes::copy_of("x");
   }
 
-  store::LittleEndianReader input_;
+  ByteReader input_;
 };
 
 /// Another server, which sends and answers as the input says.

@@ -21,7 +21,7 @@ constexpr std::size_t kSlotHeaderBytes = 32;
 
 template <class Number>
 Number get(ByteView bytes, std::size_t offset) {
-  return store::LittleEndianReader{bytes.subspan(offset)}.get<Number>();
+  return ByteReader{bytes.subspan(offset)}.fixed<Number>();
 }
 
 void put(std::span<std::byte> bytes, std::size_t offset, std::uint32_t number) {
@@ -80,10 +80,10 @@ void StoredFiles::read_folder(FileSystem& files, const std::string& folder) {
     PROA_ASSERT(file->read_at(0, bytes));
     if (entry.name == "meta.json") {
       SnapshotMeta meta = store::decode_meta(text_of(bytes)).value().meta;
-      store::LittleEndianWriter numbers;
+      ByteWriter numbers;
       for (const std::uint64_t* number : numbers_in(meta))
-        numbers.put(*number);
-      numbers_[path] = std::move(numbers).take();
+        numbers.u64(*number);
+      numbers_[path] = numbers.copy();
     }
     if (store::parse_segment_name(entry.name)) {
       add_segment(std::move(bytes));
@@ -148,9 +148,9 @@ void StoredFiles::write_to(FileSystem& files) && {
   seal_stable(files_.at(store::join(directory_, "stable")));
   for (const auto& [path, numbers] : numbers_) {
     store::MetaFile file = store::decode_meta(text_of(files_.at(path))).value();
-    store::LittleEndianReader reader{numbers};
+    ByteReader reader{numbers};
     for (std::uint64_t* number : numbers_in(file.meta))
-      *number = reader.get<std::uint64_t>();
+      *number = reader.u64();
     const std::string text = store::encode_meta(file);
     files_.at(path).assign(view_of(text).begin(), view_of(text).end());
   }

@@ -32,6 +32,14 @@ T from_big_endian(const std::byte* from) {
   return boost::endian::big_to_native(value);
 }
 
+/// The number in the sizeof(T) bytes at `from`, the lowest first.
+template <std::unsigned_integral T>
+T from_little_endian(const std::byte* from) {
+  T value = 0;
+  std::memcpy(&value, from, sizeof(T));
+  return boost::endian::little_to_native(value);
+}
+
 /// The number in up to eight bytes, the highest first.
 inline std::uint64_t from_big_endian(ByteView bytes) {
   std::uint64_t value = 0;

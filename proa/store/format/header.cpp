@@ -16,28 +16,25 @@ struct Beginning {
 };
 
 Beginning beginning_of(ByteView bytes) {
-  LittleEndianReader reader(bytes);
+  ByteReader reader(bytes);
   Beginning beginning;
-  beginning.magic = reader.get<std::uint32_t>();
-  beginning.format = reader.get<std::uint16_t>();
-  beginning.header_bytes = reader.get<std::uint16_t>();
+  beginning.magic = reader.u32();
+  beginning.format = reader.u16();
+  beginning.header_bytes = reader.u16();
   return beginning;
 }
 
 }  // namespace
 
-LittleEndianWriter begin_header(HeaderKind kind, std::uint16_t header_bytes) {
-  LittleEndianWriter writer;
-  writer.put(kind.magic);
-  writer.put(kind.format);
-  writer.put(header_bytes);
+ByteWriter begin_header(HeaderKind kind, std::uint16_t header_bytes) {
+  ByteWriter writer;
+  writer.u32(kind.magic).u16(kind.format).u16(header_bytes);
   return writer;
 }
 
-std::vector<std::byte> end_header(LittleEndianWriter writer, std::uint32_t seed) {
+std::vector<std::byte> end_header(ByteWriter writer, std::uint32_t seed) {
   PROA_ASSERT(beginning_of(writer.view()).header_bytes == writer.size() + kCrcBytes);
-  writer.put(crc32c(writer.view(), seed));
-  return std::move(writer).take();
+  return writer.u32(crc32c(writer.view(), seed)).copy();
 }
 
 HeaderState check_header(ByteView bytes, HeaderKind kind, std::uint32_t seed) {
@@ -47,18 +44,18 @@ HeaderState check_header(ByteView bytes, HeaderKind kind, std::uint32_t seed) {
   if (beginning.header_bytes > bytes.size()) return HeaderState::damaged;
 
   const ByteView checked = bytes.first(beginning.header_bytes - kCrcBytes);
-  LittleEndianReader behind(bytes.subspan(checked.size(), kCrcBytes));
-  if (behind.get<std::uint32_t>() != crc32c(checked, seed)) return HeaderState::damaged;
+  ByteReader behind(bytes.subspan(checked.size(), kCrcBytes));
+  if (behind.u32() != crc32c(checked, seed)) return HeaderState::damaged;
   return beginning.format > kind.format ? HeaderState::newer : HeaderState::ok;
 }
 
 std::uint16_t format_of(ByteView bytes) { return beginning_of(bytes).format; }
 
-LittleEndianReader fields_of(ByteView bytes) {
+ByteReader fields_of(ByteView bytes) {
   const std::size_t header_bytes = beginning_of(bytes).header_bytes;
   PROA_ASSERT(header_bytes >= kBeginning + kCrcBytes);
   PROA_ASSERT(header_bytes <= bytes.size());
-  return LittleEndianReader(bytes.subspan(kBeginning, header_bytes - kBeginning - kCrcBytes));
+  return ByteReader(bytes.subspan(kBeginning, header_bytes - kBeginning - kCrcBytes));
 }
 
 }  // namespace proa::store

@@ -4,7 +4,8 @@
 #include <vector>
 
 #include "proa/base/bytes.hpp"
-#include "proa/store/format/little_endian.hpp"
+#include "proa/base/detail/byte_reader.hpp"
+#include "proa/base/detail/byte_writer.hpp"
 
 namespace proa::store {
 
@@ -25,14 +26,14 @@ enum class HeaderState : std::uint8_t {
 };
 
 /// A writer with the first eight bytes. `header_bytes` includes the CRC.
-LittleEndianWriter begin_header(HeaderKind kind, std::uint16_t header_bytes);
+ByteWriter begin_header(HeaderKind kind, std::uint16_t header_bytes);
 /// Appends the CRC, started from `seed`.
-std::vector<std::byte> end_header(LittleEndianWriter writer, std::uint32_t seed = 0);
+std::vector<std::byte> end_header(ByteWriter writer, std::uint32_t seed = 0);
 /// Whether `bytes` begin with a valid header of this kind.
 HeaderState check_header(ByteView bytes, HeaderKind kind, std::uint32_t seed = 0);
 /// Requires check_header() == ok.
 std::uint16_t format_of(ByteView bytes);
 /// The fields between the first eight bytes and the CRC. Requires check_header() == ok.
-LittleEndianReader fields_of(ByteView bytes);
+ByteReader fields_of(ByteView bytes);
 
 }  // namespace proa::store

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "proa/base/bytes.hpp"
+#include "proa/base/detail/byte_reader.hpp"
 #include "proa/base/ids.hpp"
 #include "proa/store/wal/wal_format.hpp"
 
@@ -32,9 +33,7 @@ class BatchRecords {
     BatchRecord next();  ///< at most size() times
 
    private:
-    std::uint64_t next_number();
-
-    ByteView rest_;
+    ByteReader rest_;
     BatchRecord last_;
   };
 
@@ -44,8 +43,6 @@ class BatchRecords {
   friend bool operator==(const BatchRecords&, const BatchRecords&) = default;
 
  private:
-  void add_number(std::uint64_t number);
-
   std::vector<std::byte> differences_;
   BatchRecord last_;
   std::size_t size_ = 0;

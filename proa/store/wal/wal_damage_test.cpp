@@ -124,13 +124,8 @@ TEST_F(WalDamage, IgnoresAFooterLongerThanItsFile) {
   stop();
   SimFileSystem files(disk_);
   const auto segment = store::find_segment(files, kDirectory, segments().front())->segment;
-  store::LittleEndianWriter header =
-      store::begin_header(store::kFooterHeader, store::kFooterHeaderBytes);
-  header.put(segment->header.sequence);
-  header.put(kBatches + 1);
-  header.put(std::uint64_t{1} << 50);
-  header.put(std::uint32_t{0});
-  header.put(std::uint32_t{0});
+  ByteWriter header = store::begin_header(store::kFooterHeader, store::kFooterHeaderBytes);
+  header.u64(segment->header.sequence).u64(kBatches + 1).u64(std::uint64_t{1} << 50).u32(0).u32(0);
   overwrite(0, WalOptions::kSegmentBytesMin,
             store::end_header(std::move(header), store::crc_seed(segment->header)));
   start();

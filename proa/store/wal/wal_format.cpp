@@ -45,30 +45,25 @@ std::array<std::byte, kChainedFields * sizeof(std::uint64_t)> chained(const Batc
 std::uint32_t crc_seed(const SegmentHeader& segment) { return crc32c(little_endian(segment.salt)); }
 
 std::vector<std::byte> encode(const SegmentHeader& header) {
-  LittleEndianWriter writer = begin_header(kSegmentHeader, kSegmentHeaderBytes);
-  writer.put(header.sequence);
-  writer.put(header.first_index.value);
-  writer.put(header.first_batch);
-  writer.put(header.data_bytes);
-  writer.put(header.salt);
-  writer.put(header.block_bytes);
-  writer.put(header.previous_chain);
-  writer.put(std::uint64_t{0});
+  ByteWriter writer = begin_header(kSegmentHeader, kSegmentHeaderBytes);
+  writer.u64(header.sequence).u64(header.first_index.value).u64(header.first_batch);
+  writer.u64(header.data_bytes).u64(header.salt);
+  writer.u32(header.block_bytes).u32(header.previous_chain).u64(0);
   return end_header(std::move(writer));
 }
 
 std::optional<SegmentHeader> decode_segment_header(ByteView bytes) {
   if (check_header(bytes, kSegmentHeader) != HeaderState::ok) return std::nullopt;
-  LittleEndianReader reader = fields_of(bytes);
+  ByteReader reader = fields_of(bytes);
   SegmentHeader header;
-  header.sequence = reader.get<std::uint64_t>();
-  header.first_index.value = reader.get<std::uint64_t>();
-  header.first_batch = reader.get<std::uint64_t>();
-  header.data_bytes = reader.get<std::uint64_t>();
-  header.salt = reader.get<std::uint64_t>();
-  header.block_bytes = reader.get<std::uint32_t>();
-  header.previous_chain = reader.get<std::uint32_t>();
-  if (!reader.ok() || header.block_bytes < kBlockBytesMin) return std::nullopt;
+  header.sequence = reader.u64();
+  header.first_index.value = reader.u64();
+  header.first_batch = reader.u64();
+  header.data_bytes = reader.u64();
+  header.salt = reader.u64();
+  header.block_bytes = reader.u32();
+  header.previous_chain = reader.u32();
+  if (reader.failed() || header.block_bytes < kBlockBytesMin) return std::nullopt;
   if (header.block_bytes > kBlockBytesMax || header.block_bytes % kOffsetUnit != 0)
     return std::nullopt;
   if (header.sequence == 0 || header.sequence == UINT64_MAX) return std::nullopt;
@@ -77,37 +72,35 @@ std::optional<SegmentHeader> decode_segment_header(ByteView bytes) {
 }
 
 std::vector<std::byte> encode(const BatchHeader& header, std::uint32_t seed) {
-  LittleEndianWriter writer = begin_header(kBatchHeader, kBatchHeaderBytes);
-  writer.put_bytes(chained(header));
-  writer.put(header.previous_chain);
-  writer.put(header.chain);
+  ByteWriter writer = begin_header(kBatchHeader, kBatchHeaderBytes);
+  writer.raw(chained(header)).u32(header.previous_chain).u32(header.chain);
   return end_header(std::move(writer), seed);
 }
 
 std::optional<BatchHeader> decode_batch_header(ByteView bytes, std::uint32_t seed) {
   if (check_header(bytes, kBatchHeader, seed) != HeaderState::ok) return std::nullopt;
-  LittleEndianReader reader = fields_of(bytes);
+  ByteReader reader = fields_of(bytes);
   BatchHeader header;
-  const auto kind = reader.get<std::uint64_t>();
-  header.segment = reader.get<std::uint64_t>();
-  header.batch = reader.get<std::uint64_t>();
-  header.first_index.value = reader.get<std::uint64_t>();
-  header.count = reader.get<std::uint64_t>();
-  header.bytes = reader.get<std::uint64_t>();
-  header.commit_hint.value = reader.get<std::uint64_t>();
-  header.term_before.value = reader.get<std::uint64_t>();
-  header.previous_chain = reader.get<std::uint32_t>();
-  header.chain = reader.get<std::uint32_t>();
-  if (!reader.ok() || kind < 1 || kind > 5) return std::nullopt;
+  const auto kind = reader.u64();
+  header.segment = reader.u64();
+  header.batch = reader.u64();
+  header.first_index.value = reader.u64();
+  header.count = reader.u64();
+  header.bytes = reader.u64();
+  header.commit_hint.value = reader.u64();
+  header.term_before.value = reader.u64();
+  header.previous_chain = reader.u32();
+  header.chain = reader.u32();
+  if (reader.failed() || kind < 1 || kind > 5) return std::nullopt;
   header.kind = static_cast<BatchKind>(kind);
   return header;
 }
 
 bool resembles_batch_of(ByteView bytes, std::uint64_t sequence) {
-  LittleEndianReader reader(bytes);
-  if (reader.get<std::uint32_t>() != kBatchHeader.magic) return false;
-  reader.get_bytes(12);  // format, size and kind
-  return reader.get<std::uint64_t>() == sequence && reader.ok();
+  ByteReader reader(bytes);
+  if (reader.u32() != kBatchHeader.magic) return false;
+  reader.raw(12);  // format, size and kind
+  return reader.u64() == sequence && !reader.failed();
 }
 
 std::uint32_t begin_chain(const BatchHeader& header) {

@@ -66,14 +66,14 @@ TEST(WalFormat, RefusesAnUnknownKindOfBatch) {
 TEST(WalFormat, RefusesHeadersWithoutAllTheirFields) {
   const std::vector<std::byte> batch = end_header(begin_header(kBatchHeader, 12), 9);
   EXPECT_FALSE(decode_batch_header(batch, 9));
-  LittleEndianWriter writer = begin_header(kBatchHeader, 20);
-  writer.put(std::uint64_t{1});
+  ByteWriter writer = begin_header(kBatchHeader, 20);
+  writer.u64(1);
   EXPECT_FALSE(decode_batch_header(end_header(std::move(writer), 9), 9)) << "a kind and no more";
   EXPECT_FALSE(decode_segment_header(end_header(begin_header(kSegmentHeader, 12))));
-  LittleEndianWriter chainless = begin_header(kSegmentHeader, 56);
+  ByteWriter chainless = begin_header(kSegmentHeader, 56);
   for (const std::uint64_t field : {1U, 1U, 1U, 1U << 20U, 9U})
-    chainless.put(field);
-  chainless.put(std::uint32_t{kBlockBytesMin});
+    chainless.u64(field);
+  chainless.u32(kBlockBytesMin);
   EXPECT_FALSE(decode_segment_header(end_header(std::move(chainless)))) << "all but its last";
   const SegmentHeader segment{.sequence = 0};
   EXPECT_FALSE(decode_footer_header(end_header(begin_header(kFooterHeader, 12), crc_seed(segment)),
@@ -116,9 +116,9 @@ TEST(WalFormat, RefusesRecordsOfTheWrongLength) {
 // The count must not decide how much memory is allocated.
 TEST(WalFormat, RefusesRecordsWithTooLargeACount) {
   for (const int counted : {0, 1, 2}) {
-    LittleEndianWriter writer;
+    ByteWriter writer;
     for (const int field : {0, 1, 2})
-      writer.put(field == counted ? UINT32_MAX : std::uint32_t{0});
+      writer.u32(field == counted ? UINT32_MAX : std::uint32_t{0});
     EXPECT_FALSE(SegmentRecords::decode(writer.view())) << counted;
   }
 }

@@ -44,79 +44,72 @@ EntriesSummary SegmentRecords::entries_of(std::size_t record, const BatchRecord&
 }
 
 std::vector<std::byte> SegmentRecords::encode(std::size_t header_bytes) const {
-  LittleEndianWriter rest;
-  for (const TermStart& start : term_starts_) {
-    rest.put(start.record);
-    rest.put(start.at.index.value);
-    rest.put(start.at.term.value);
-  }
+  ByteWriter rest;
+  for (const TermStart& start : term_starts_)
+    rest.u32(start.record).u64(start.at.index.value).u64(start.at.term.value);
   for (const ConfigurationIn& configuration : configurations_) {
-    rest.put(configuration.record);
-    rest.put(configuration.at.index.value);
-    rest.put_string(wire::encode_configuration(configuration.at.configuration));
+    rest.u32(configuration.record).u64(configuration.at.index.value);
+    rest.bytes(wire::encode_configuration(configuration.at.configuration));
   }
 
-  LittleEndianWriter writer{header_bytes + kCountsBytes + records_.size() * kRecordBytes +
-                            rest.size()};
-  writer.put_bytes(std::vector<std::byte>(header_bytes));
-  writer.put(static_cast<std::uint32_t>(records_.size()));
-  writer.put(static_cast<std::uint32_t>(term_starts_.size()));
-  writer.put(static_cast<std::uint32_t>(configurations_.size()));
+  std::vector<std::byte> bytes;
+  bytes.reserve(header_bytes + kCountsBytes + records_.size() * kRecordBytes + rest.size());
+  bytes.resize(header_bytes);
+  ByteWriter fields;
+  for (const std::size_t count : {records_.size(), term_starts_.size(), configurations_.size()})
+    fields.u32(static_cast<std::uint32_t>(count));
+  bytes.append_range(fields.view());
   BatchRecords::Reader reader{records_};
   for (std::size_t i = 0; i < records_.size(); ++i) {
     const BatchRecord record = reader.next();
-    writer.put(static_cast<std::uint32_t>(record.kind));
-    writer.put(record.offset);
-    writer.put(record.first_index.value);
-    writer.put(record.count);
-    writer.put(record.commit_hint.value);
+    fields.clear();
+    fields.u32(static_cast<std::uint32_t>(record.kind)).u64(record.offset);
+    fields.u64(record.first_index.value).u64(record.count).u64(record.commit_hint.value);
+    bytes.append_range(fields.view());
   }
-  writer.put_bytes(rest.view());
-  return std::move(writer).take();
+  bytes.append_range(rest.view());
+  return bytes;
 }
 
 std::optional<SegmentRecords> SegmentRecords::decode(ByteView bytes) {
-  LittleEndianReader reader(bytes);
+  ByteReader reader(bytes);
   SegmentRecords decoded;
-  auto records = reader.get<std::uint32_t>();
-  auto term_starts = reader.get<std::uint32_t>();
-  auto configurations = reader.get<std::uint32_t>();
-  for (; records > 0 && reader.ok(); --records) {
+  auto records = reader.u32();
+  auto term_starts = reader.u32();
+  auto configurations = reader.u32();
+  for (; records > 0 && !reader.failed(); --records) {
     BatchRecord record;
-    record.kind = static_cast<BatchKind>(reader.get<std::uint32_t>());
-    record.offset = reader.get<std::uint64_t>();
-    record.first_index.value = reader.get<std::uint64_t>();
-    record.count = reader.get<std::uint64_t>();
-    record.commit_hint.value = reader.get<std::uint64_t>();
+    record.kind = static_cast<BatchKind>(reader.u32());
+    record.offset = reader.u64();
+    record.first_index.value = reader.u64();
+    record.count = reader.u64();
+    record.commit_hint.value = reader.u64();
     decoded.records_.add(record);
   }
-  for (; term_starts > 0 && reader.ok(); --term_starts) {
+  for (; term_starts > 0 && !reader.failed(); --term_starts) {
     TermStart& start = decoded.term_starts_.emplace_back();
-    start.record = reader.get<std::uint32_t>();
-    start.at.index.value = reader.get<std::uint64_t>();
-    start.at.term.value = reader.get<std::uint64_t>();
+    start.record = reader.u32();
+    start.at.index.value = reader.u64();
+    start.at.term.value = reader.u64();
   }
-  for (; configurations > 0 && reader.ok(); --configurations) {
+  for (; configurations > 0 && !reader.failed(); --configurations) {
     ConfigurationIn& configuration = decoded.configurations_.emplace_back();
-    configuration.record = reader.get<std::uint32_t>();
-    configuration.at.index.value = reader.get<std::uint64_t>();
-    auto servers = wire::decode_configuration(reader.get_string());
+    configuration.record = reader.u32();
+    configuration.at.index.value = reader.u64();
+    auto servers = wire::decode_configuration(reader.bytes());
     if (!servers) return std::nullopt;
     configuration.at.configuration = *std::move(servers);
   }
-  if (!reader.at_end()) return std::nullopt;
+  if (reader.failed() || !reader.at_end()) return std::nullopt;
   return decoded;
 }
 
 std::vector<std::byte> encode(const Footer& footer, const SegmentHeader& segment) {
   std::vector<std::byte> bytes = footer.records.encode(kFooterHeaderBytes);
   const ByteView body = ByteView{bytes}.subspan(kFooterHeaderBytes);
-  LittleEndianWriter header = begin_header(kFooterHeader, kFooterHeaderBytes);
-  header.put(segment.sequence);
-  header.put(footer.last_batch);
-  header.put(static_cast<std::uint64_t>(body.size()));
-  header.put(crc32c(body));
-  header.put(footer.last_chain);
+  ByteWriter header = begin_header(kFooterHeader, kFooterHeaderBytes);
+  header.u64(segment.sequence).u64(footer.last_batch).u64(body.size());
+  header.u32(crc32c(body)).u32(footer.last_chain);
   std::ranges::copy(end_header(std::move(header), crc_seed(segment)), bytes.begin());
   return bytes;
 }
@@ -125,14 +118,14 @@ std::optional<FooterHeader> decode_footer_header(ByteView bytes, const SegmentHe
   if (check_header(bytes, kFooterHeader, crc_seed(segment)) != HeaderState::ok) {
     return std::nullopt;
   }
-  LittleEndianReader reader = fields_of(bytes);
+  ByteReader reader = fields_of(bytes);
   FooterHeader header;
-  header.segment = reader.get<std::uint64_t>();
-  header.last_batch = reader.get<std::uint64_t>();
-  header.body_bytes = reader.get<std::uint64_t>();
-  header.body_crc = reader.get<std::uint32_t>();
-  header.last_chain = reader.get<std::uint32_t>();
-  if (!reader.ok() || header.segment != segment.sequence) return std::nullopt;
+  header.segment = reader.u64();
+  header.last_batch = reader.u64();
+  header.body_bytes = reader.u64();
+  header.body_crc = reader.u32();
+  header.last_chain = reader.u32();
+  if (reader.failed() || header.segment != segment.sequence) return std::nullopt;
   return header;
 }
 

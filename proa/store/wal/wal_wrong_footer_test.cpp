@@ -49,9 +49,8 @@ class WalWrongFooter : public WalDamage {
     stop();
     std::vector<std::byte> body = body_;
     const std::span<std::byte> rest = std::span{body}.subspan(change.place);
-    store::LittleEndianWriter sum;
-    sum.put(static_cast<std::uint32_t>(store::LittleEndianReader{rest}.get<std::uint32_t>() +
-                                       change.added));
+    ByteWriter sum;
+    sum.u32(static_cast<std::uint32_t>(ByteReader{rest}.u32() + change.added));
     std::ranges::copy(sum.view(), rest.begin());
     footer_.records = store::SegmentRecords::decode(body).value();
     overwrite(0, kFooter, encode(footer_, header_));

@@ -29,15 +29,10 @@ std::string range_of(const CallHello& hello) {
 SharedBytes encode(const CallHello& hello) {
   CallWriter body;
   body.u64(hello.features).text(hello.id.value).text(hello.group).u64(hello.cluster.value);
-  const SharedBytes rest = body.take();
-  PROA_ASSERT(rest.size() <= kHelloBodyBytesMax);
-  std::vector<std::byte> bytes{kMagic.begin(), kMagic.end()};
-  bytes.push_back(std::byte{hello.version_min});
-  bytes.push_back(std::byte{hello.version_max});
-  const auto rest_bytes = big_endian(static_cast<std::uint16_t>(rest.size()));
-  bytes.insert(bytes.end(), rest_bytes.begin(), rest_bytes.end());
-  bytes.insert(bytes.end(), rest.view().begin(), rest.view().end());
-  return SharedBytes::take(std::move(bytes));
+  PROA_ASSERT(body.size() <= kHelloBodyBytesMax);
+  CallWriter whole;
+  whole.raw(kMagic).u8(hello.version_min).u8(hello.version_max);
+  return whole.u16(static_cast<std::uint16_t>(body.size())).raw(body.view()).take();
 }
 
 Result<std::optional<ArrivedHello>> decode_hello(ByteView arrived) {

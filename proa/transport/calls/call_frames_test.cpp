@@ -81,20 +81,7 @@ TEST(CallCodec, ReadsAnErrorAsWrittenWithItsLeader) {
   CallReader reader{bytes};
   EXPECT_EQ(decode_error(reader), error);
   EXPECT_TRUE(reader.finish("an error"));
-  EXPECT_EQ(reader.left(), 0U);
-}
-
-TEST(CallCodec, ReportsABodyThatIsCutOff) {
-  CallWriter writer;
-  const SharedBytes bytes = writer.u64(1).text("abc").server({.id = {"a"}}).flag(true).take();
-  for (std::size_t size = 0; size <= bytes.size(); ++size) {
-    CallReader reader{bytes.view().first(size)};
-    reader.u64();
-    reader.text();
-    reader.server();
-    reader.flag();
-    EXPECT_EQ(reader.finish("it").has_value(), size == bytes.size()) << size;
-  }
+  EXPECT_TRUE(reader.at_end());
 }
 
 }  // namespace
