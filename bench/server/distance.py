@@ -10,10 +10,12 @@ import statistics
 import time
 from collections.abc import Iterator, Mapping, Sequence
 
-from distant_line import distant_ports
-from redis_benchmark import CLIENTS
+from harness.part import Report, Run
+from harness.tables import comparison, table
 from servers import WAIT, Client, Cluster, Process
-from tables import table
+
+from server.distant_line import distant_ports
+from server.redis_benchmark import CLIENTS
 
 RATE = 500  # requests a second of independent clients
 CONNECTIONS = 200  # more than their open requests
@@ -51,6 +53,7 @@ LOADS = (Load(FLOOR, ("PING",), "distant_leader"),
          Load("`SET` at a follower", SET, "follower"), Load("`GET` at a follower", GET, "follower"),
          Load(f"`SET`, {CLIENTS} clients that wait", SET, "leader", waits=True),
          Load(f"`GET`, {CLIENTS} clients that wait", GET, "leader", waits=True))
+Turns = list[list[float]]  # the seconds of each request in each turn
 
 
 @contextlib.contextmanager
@@ -106,21 +109,46 @@ def cell(turns: Sequence[Sequence[float]]) -> str:
     return f"{p50:.1f} / {p99:.1f}"
 
 
-def measure(programs: dict[str, pathlib.Path], slow_sync: pathlib.Path, folder: pathlib.Path,
-            setups: Sequence[Setup], turns: int, seconds: float) -> str:
-    """`programs`: by the text that follows the setup in the head of their columns."""
-    columns: dict[str, dict[Load, list[list[float]]]] = {}
-    for setup in setups:
-        # Strict, because the loader would only warn of a missing library.
-        environment = {"LD_PRELOAD": str(slow_sync.resolve(strict=True))} if setup.has_slow_disks else {}
+def in_turns(run: Run, builds: Sequence[pathlib.Path], loads: Sequence[Load],
+             seconds: float) -> dict[Setup, dict[Load, list[Turns]]]:
+    """The turns of each build. `seconds`: for each setup."""
+    slow_sync = {"LD_PRELOAD": str((run.binaries / "slow_sync.so").resolve())}
+    measured: dict[Setup, dict[Load, list[Turns]]] = {}
+    for place, setup in enumerate(SETUPS[:2] if run.quick else SETUPS):
+        measured[setup] = {load: [[] for _ in builds] for load in loads}
         with contextlib.ExitStack() as running:
-            clusters = {f"{setup}{name}": running.enter_context(distant_servers(
-                program, folder / str(len(columns) + number), setup.round_trip_ms / 1000, environment))
-                for number, (name, program) in enumerate(programs.items())}
-            columns |= {name: {load: [] for load in LOADS} for name in clusters}
-            for number in range(turns):
-                for load in LOADS:
-                    for name in clusters if number % 2 else reversed(clusters):
-                        columns[name][load].append(times_of(load, getattr(clusters[name], load.at), seconds))
-    return table(("p50 / p99 in ms, by round trip", *columns),
-                 [(load.name, *(cell(column[load]) for column in columns.values())) for load in LOADS])
+            clusters = [running.enter_context(distant_servers(
+                build / "proa", run.folder / f"{place}-{number}", setup.round_trip_ms / 1000,
+                slow_sync if setup.has_slow_disks else {})) for number, build in enumerate(builds)]
+            for number in run.repeats(seconds):
+                for load in loads:
+                    order = list(zip(clusters, measured[setup][load], strict=True))
+                    for ports, turns in order if number % 2 else reversed(order):
+                        turns.append(times_of(load, getattr(ports, load.at), 0.1 if run.quick else 0.5))
+    return measured
+
+
+def report(cells: Mapping[Setup, Mapping[Load, str]]) -> Report:
+    def shown(setups: Sequence[Setup], loads: Sequence[Load]) -> str:
+        return table(("p50 / p99 in ms, by round trip", *map(str, setups)),
+                     [(load.name, *(cells[setup][load] for setup in setups)) for load in loads])
+
+    return Report([f"Clients send {RATE} requests a second at random moments, unless they wait for their "
+                   "replies. The first row is one round trip through the process that delays the bytes. "
+                   "On slow disks each sync takes 1 ms longer. Medians of the turns:",
+                   shown(list(cells), LOADS)],
+                  shown([setup for setup in cells if not setup.has_slow_disks],
+                        [load for load in LOADS[1:] if not load.waits]))
+
+
+def measure(run: Run) -> Report:
+    return report({setup: {load: cell(turns) for load, (turns,) in loads.items()}
+                   for setup, loads in in_turns(run, [run.binaries], LOADS, 20).items()})
+
+
+def compare(run: Run, other: pathlib.Path) -> Report:
+    return Report([comparison("p50 in µs", {
+        f"{setup}: {load.name}": [(1e6 * statistics.median(this), 1e6 * statistics.median(theirs))
+                                  for this, theirs in zip(*builds, strict=True)]
+        for setup, loads in in_turns(run, [run.binaries, other], LOADS[1:], 16).items()
+        for load, builds in loads.items()})])

@@ -5,20 +5,16 @@ import dataclasses
 import pathlib
 import statistics
 import subprocess
-import sys
 from collections.abc import Iterator
 
-from redis_benchmark import proa_servers
-from tables import Bar, table
+from harness.part import Run
+from harness.tables import table
+from servers import Process, free_ports
 
-TESTS_FOLDER = pathlib.Path(__file__).resolve().parents[1] / "tests"
-sys.path[:0] = [str(TESTS_FOLDER), str(TESTS_FOLDER / "program")]
-from ports import free_ports  # noqa: E402
-from servers import Process  # noqa: E402
+from server.redis_benchmark import proa_servers
 
 PROA, ETCD = "Proa", "etcd"
 SHARED, APART = "one connection", "a connection each"
-TIMES = 10  # the least rate of Proa, in rates of etcd
 
 
 @dataclasses.dataclass(frozen=True)
@@ -58,15 +54,15 @@ def calls_per_second(command: list[str], test: Test, connections: str, seconds: 
     return float(done.stdout)
 
 
-def measure(binaries: pathlib.Path, folder: pathlib.Path, rounds: int, seconds: float) -> Rates:
-    client_load = binaries / "client_load"
-    with proa_servers(binaries / "proa", folder / "proa", 3) as port, \
-            etcd_servers(client_load, folder) as addresses:
+def measure(run: Run) -> Rates:
+    client_load, seconds = run.binaries / "client_load", 0.05 if run.quick else 0.4
+    with proa_servers(run.binaries / "proa", run.folder / "beside-etcd") as (port, *_), \
+            etcd_servers(client_load, run.folder) as addresses:
         commands = {PROA: [str(client_load), "-protocol=redis", f"-servers=127.0.0.1:{port}"],
                     ETCD: [str(client_load), "-protocol=etcd", f"-servers={addresses}"]}
         columns = [(server, connections) for connections in (SHARED, APART) for server in commands]
         rates: Rates = {test: {column: [] for column in columns} for test in TESTS}
-        for number in range(rounds):
+        for number in run.repeats(85):
             for test in TESTS:
                 for server, connections in columns if number % 2 else reversed(columns):
                     rates[test][server, connections].append(
@@ -74,18 +70,16 @@ def measure(binaries: pathlib.Path, folder: pathlib.Path, rounds: int, seconds: 
     return rates
 
 
-def etcd_table(rates: Rates) -> str:
+def full_table(rates: Rates) -> str:
     return table(("Calls a second", *map(", ".join, rates[TESTS[0]])),
                  [(test.name(), *(f"{statistics.median(runs):,.0f}" for runs in of.values()))
                   for test, of in rates.items()])
 
 
-def etcd_bars(rates: Rates | None) -> list[Bar]:
-    """Each server counts with the connections that are faster for it. Without rates the bars are skipped."""
-    def figure(of: dict[tuple[str, str], list[float]]) -> float:
-        proa, etcd = (max(of[server, SHARED], of[server, APART], key=statistics.median)
-                      for server in (PROA, ETCD))
-        return statistics.median(a / b for a, b in zip(proa, etcd, strict=True))
+def short_table(rates: Rates) -> str:
+    """Each server counts with the connections that are faster for it."""
+    def cell(test: Test, server: str) -> str:
+        return f"{max(statistics.median(rates[test][server, kind]) for kind in (SHARED, APART)):,.0f}"
 
-    return [Bar(f"{test.name()}: calls/s / etcd", TIMES, figure(rates[test]) if rates else None,
-                why="client_load was not built, which needs Go") for test in TESTS]
+    return table(("Calls a second, values of 256 bytes", PROA, ETCD),
+                 [(test.name(), cell(test, PROA), cell(test, ETCD)) for test in rates])

@@ -1,19 +1,14 @@
 """The time from SIGKILL of the leader until a client's next write is accepted."""
 
+import contextlib
 import json
-import pathlib
 import signal
 import statistics
-import sys
 import time
 
-from tables import Bar
-
-TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
-sys.path[:0] = [str(TESTS), str(TESTS / "program")]
-from servers import WAIT, Client, Cluster, RedisError  # noqa: E402
-
-ELECTION_SECONDS = 0.5  # the default of `proa serve --election`
+from harness.part import Report, Run
+from harness.tables import table
+from servers import WAIT, Client, Cluster, RedisError
 
 
 def wait_write(client: Client) -> None:
@@ -39,13 +34,18 @@ def wait_equal_logs(cluster: Cluster) -> None:
             raise RuntimeError(f"the logs still differ after {WAIT} s: {servers}")
 
 
-def measure(program: pathlib.Path, folder: pathlib.Path, rounds: int) -> list[float]:
-    """Seconds of each failover."""
-    cluster = Cluster(program, folder)
-    try:
+def report(seconds: list[float]) -> Report:
+    shown = table(("Seconds until the next write", "Median", "Longest"),
+                  [(f"{len(seconds)} × `SIGKILL` of the leader", f"{statistics.median(seconds):.2f}",
+                    f"{max(seconds):.2f}")])
+    return Report([shown], shown)
+
+
+def measure(run: Run) -> Report:
+    seconds = []
+    with contextlib.closing(Cluster(run.binaries / "proa", run.folder)) as cluster:
         cluster.start_all()
-        seconds = []
-        for _ in range(rounds):
+        for _ in run.repeats(25):
             leader = cluster.wait_leader()
             client = cluster.client(next(name for name in cluster.running if name != leader))
             wait_write(client)
@@ -56,11 +56,4 @@ def measure(program: pathlib.Path, folder: pathlib.Path, rounds: int) -> list[fl
             seconds.append(time.monotonic() - killed)
             cluster.kill(leader)
             cluster.start(leader).wait_line("ready")
-        return seconds
-    finally:
-        cluster.close()
-
-
-def failover_bar(seconds: list[float]) -> Bar:
-    return Bar(f"failover, median of {len(seconds)}: time / election timeout", 1.5,
-               statistics.median(seconds) / ELECTION_SECONDS, at_most=True)
+    return report(seconds)

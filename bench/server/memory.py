@@ -2,20 +2,14 @@
 
 import contextlib
 import pathlib
-import shutil
 import signal
 import statistics
 import subprocess
-import sys
 import time
-from typing import NamedTuple
 
-import plot
-from tables import Bar, table
-
-TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
-sys.path[:0] = [str(TESTS), str(TESTS / "program")]
-from servers import WAIT, Client, Cluster, Process  # noqa: E402
+from harness.part import Report, Run
+from harness.tables import table
+from servers import WAIT, Client, Cluster, Process
 
 # Ten thousand keys of one kibibyte: the state reaches its size in the first third.
 LOAD = ("-c", "50", "-d", "1024", "-r", "10000", "-t", "set", "-l", "-q")
@@ -23,21 +17,14 @@ PAUSE_SECONDS = 0.4  # of the slow follower, after which it runs for as long
 POLL_SECONDS = 0.01
 ROLES = ("leader", "slow follower", "restarting follower")
 
-
-class Cycle(NamedTuple):
-    """One restart of a follower, a snapshot on each server, and the pauses of the other follower."""
-
-    minute: float  # of its beginning
-    peaks: dict[str, float]  # MiB by role of the server
-
-
+# A cycle is one restart of a follower, a snapshot on each server, and the pauses of the other follower.
+Cycle = dict[str, float]  # its peaks in MiB, by role of the server
 Thirds = list[list[Cycle]]  # of a run; none is empty
 
 
-def mebibytes(server: Process, field: str) -> float:
-    """`field`: VmRSS for the resident memory, VmHWM for its peak."""
+def peak_mebibytes(server: Process) -> float:
     status = pathlib.Path(f"/proc/{server.child.pid}/status").read_text(encoding="ascii")
-    return int(next(line.split()[1] for line in status.splitlines() if line.startswith(field))) / 1024
+    return int(next(line.split()[1] for line in status.splitlines() if line.startswith("VmHWM"))) / 1024
 
 
 def applied_index(client: Client) -> int:
@@ -56,7 +43,7 @@ class Peak:
         pathlib.Path(f"/proc/{process}/clear_refs").write_text("5", encoding="ascii")  # resets VmHWM
 
     def so_far(self) -> float:
-        return max(self.ended, mebibytes(self.cluster.running[self.name], "VmHWM"))
+        return max(self.ended, peak_mebibytes(self.cluster.running[self.name]))
 
     def restart(self) -> None:
         """Waits for the replay. A snapshot during the replay would leave a longer log to each next start."""
@@ -72,10 +59,6 @@ class Peak:
                 if time.monotonic() > deadline:
                     raise RuntimeError(f"{self.name} replayed {applied} of {before} entries in {WAIT} s")
                 time.sleep(POLL_SECONDS)
-
-
-def missing() -> str:
-    return "" if shutil.which("redis-benchmark") else "redis-benchmark is not installed"
 
 
 def take_snapshots(cluster: Cluster) -> None:
@@ -95,7 +78,7 @@ def disturb(cluster: Cluster, slow: str, restarting: Peak, pauses: int) -> None:
             time.sleep(PAUSE_SECONDS)
 
 
-def measure(program: pathlib.Path, folder: pathlib.Path, seconds: float, pauses: int) -> Thirds:
+def cycles(program: pathlib.Path, folder: pathlib.Path, seconds: float, pauses: int) -> Thirds:
     """`pauses`: of the slow follower in each cycle."""
     cluster = Cluster(program, folder)
     load = None
@@ -105,18 +88,18 @@ def measure(program: pathlib.Path, folder: pathlib.Path, seconds: float, pauses:
         slow, restarting = (member.name for member in cluster.members if member.name != leader)
         servers = {role: Peak(cluster, name)
                    for role, name in zip(ROLES, (leader, slow, restarting), strict=True)}
-        load = subprocess.Popen(["redis-benchmark", "-p", str(cluster.member(leader).clients), *LOAD],
-                                stdout=subprocess.DEVNULL)
+        load = subprocess.Popen(["redis-benchmark", "-h", "127.0.0.1", "-p",
+                                 str(cluster.member(leader).clients), *LOAD], stdout=subprocess.DEVNULL)
         began = time.monotonic()
         thirds: Thirds = [[], [], []]
         for number, third in enumerate(thirds, start=1):
-            while (now := time.monotonic() - began) < number * seconds / 3 or not third:
+            while time.monotonic() - began < number * seconds / 3 or not third:
                 for peak in servers.values():
                     peak.begin()
                 disturb(cluster, slow, servers["restarting follower"], pauses)
                 if load.poll() is not None:
                     raise RuntimeError(f"redis-benchmark ended with status {load.returncode}")
-                third.append(Cycle(now / 60, {role: peak.so_far() for role, peak in servers.items()}))
+                third.append({role: peak.so_far() for role, peak in servers.items()})
         return thirds
     finally:
         if load is not None:
@@ -125,34 +108,18 @@ def measure(program: pathlib.Path, folder: pathlib.Path, seconds: float, pauses:
         cluster.close()
 
 
-def medians(thirds: Thirds, role: str) -> list[float]:
-    return [statistics.median(cycle.peaks[role] for cycle in third) for third in thirds]
+def report(thirds: Thirds, seconds: float) -> Report:
+    def cell(role: str, third: list[Cycle]) -> str:
+        peaks = [cycle[role] for cycle in third]
+        return f"{statistics.median(peaks):.0f} / {max(peaks):.0f}"
+
+    shown = table(("Peaks in MiB, median / highest", f"First third of {seconds:.0f} s", "Second", "Last"),
+                  [(role, *(cell(role, third) for third in thirds)) for role in ROLES])
+    return Report(["50 clients write 10,000 keys of 1 KiB. In each cycle one follower is killed and "
+                   "restarted, all servers take a snapshot, and the other follower is paused. "
+                   "Each cycle has one peak.", shown], shown)
 
 
-def highest(thirds: Thirds, role: str) -> list[float]:
-    return [max(cycle.peaks[role] for cycle in third) for third in thirds]
-
-
-def memory_table(thirds: Thirds) -> str:
-    def cells(role: str) -> list[str]:
-        pairs = zip(medians(thirds, role), highest(thirds, role), strict=True)
-        return [role, *(f"{median:.0f} / {most:.0f}" for median, most in pairs)]
-
-    return table(("Peaks of the cycles in MiB, median / highest", "First third", "Second third",
-                  "Last third"), [cells(role) for role in ROLES])
-
-
-def memory_plot(thirds: Thirds) -> str:
-    return plot.over_time("peak of each cycle in MiB", {
-        role: [(cycle.minute, cycle.peaks[role]) for third in thirds for cycle in third] for role in ROLES})
-
-
-def memory_bars(thirds: Thirds, why: str = "") -> list[Bar]:
-    """The server that grew most counts. Without thirds: the bars that were skipped."""
-    bars = []
-    for name, peaks_of in (("median", medians), ("highest", highest)):
-        peaks = [peaks_of(thirds, role) for role in ROLES if thirds]
-        growth = max((last / second for _, second, last in peaks), default=None)
-        bars.append(Bar(f"memory, {name} peak: last third of the run / second third", 1.1, growth,
-                        at_most=True, why=why))
-    return bars
+def measure(run: Run) -> Report:
+    seconds, pauses = (3.0, 1) if run.quick else (90 * run.longer, 3)
+    return report(cycles(run.binaries / "proa", run.folder, seconds, pauses), seconds)

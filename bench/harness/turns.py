@@ -10,11 +10,10 @@ import random
 import select
 import statistics
 import subprocess
-import time
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-import addresses
+from harness import addresses
 
 Row = dict[str, Any]  # what a program measured with one number of clients
 WAIT_SECONDS = 600
@@ -25,6 +24,12 @@ def ticks_of(stat: str) -> tuple[int, int]:
     """Returns the ticks of all cores that the host of a virtual machine took, and all their ticks."""
     ticks = [int(word) for word in stat.split()[1:9]]
     return ticks[-1], sum(ticks)
+
+
+def load_words(clients: Sequence[int], seconds: float, warm_up: float) -> list[str]:
+    """The options of a program that runs one turn for each of `clients`."""
+    return ["--turns", "--clients", ",".join(map(str, clients)), "--seconds", str(seconds),
+            "--warm-up", str(warm_up)]
 
 
 def read_row(name: str, process: subprocess.Popen[bytes]) -> Row:
@@ -42,22 +47,19 @@ def read_row(name: str, process: subprocess.Popen[bytes]) -> Row:
     return row | {"stolen_ticks": after[0] - before[0], "ticks": after[1] - before[1]}
 
 
-def take_turns(commands: Mapping[str, Sequence[str]], turns: int, seed: int,
-               at_random_addresses: Container[str] = (), rest_seconds: float = 0) -> dict[str, list[Row]]:
-    """One program has load at a time, in another order in each turn. During a rest none has."""
+def take_turns(commands: Mapping[str, Sequence[str]], turns: int, seed: int) -> dict[str, list[Row]]:
+    """One program has load at a time, in another order in each turn."""
     order = random.Random(seed)
     with contextlib.ExitStack() as running:
         processes, rows = {}, {}
         for name, command in commands.items():
-            words = command if name in at_random_addresses else addresses.equal(command)
-            process = processes[name] = running.enter_context(
-                subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
+            process = processes[name] = running.enter_context(subprocess.Popen(
+                addresses.equal(command), stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
             running.callback(process.kill)
             rows[name] = [read_row(name, process)]
         for _ in range(turns - 1):
             for name, process in order.sample(list(processes.items()), len(processes)):
                 assert process.stdin is not None
-                time.sleep(rest_seconds)
                 with contextlib.suppress(BrokenPipeError):  # read_row reports the end
                     process.stdin.write(b"\n")
                 rows[name].append(read_row(name, process))
@@ -81,14 +83,12 @@ def quantile(rows: Sequence[Row], permille: int) -> float:
 def summary(rows: Sequence[Row]) -> Row:
     """The turns as one run. Only the times of the stages are medians of the turns."""
     commits = sum(row["commits"] for row in rows)
-    whole = {field: sum(row[field] * row["commits"] for row in rows) / commits
-             for field in rows[0] if field.endswith(("_per_commit", "_per_command"))}
+    cpu_us = sum(row["cpu_us_per_commit"] * row["commits"] for row in rows)
+    whole: Row = {"cpu_us_per_commit": cpu_us / commits}
     whole["commits_per_second"] = commits / sum(row["commits"] / row["commits_per_second"] for row in rows)
     whole["p50_us"], whole["p99_us"] = quantile(rows, 500), quantile(rows, 990)
     whole |= {field: kib for field, kib in rows[-1].items() if field.endswith("_kib")}
     whole["stolen"] = sum(row["stolen_ticks"] for row in rows) / max(1, sum(row["ticks"] for row in rows))
-    if "commands" in rows[0]:
-        whole["bound_per_second"] = rows[0]["commands"] * 1e6 / whole["p50_us"]
     stages = [row.get("stages_us", {}) for row in rows]
     whole["stages_us"] = {stage: statistics.median(times[stage] for times in stages if stage in times)
                           for stage in set().union(*stages)}

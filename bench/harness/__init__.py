@@ -1,0 +1,1 @@
+"""The code that all parts use: turns, tables, the picture and the pages."""
