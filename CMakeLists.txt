@@ -47,7 +47,6 @@ include(ProaCompiler)
 include(ProaDependencies)
 include(ProaPrecompiled)
 include(ProaLibrary)
-include(ProaMovedHeaders)
 
 if(PROA_TESTS)
   if(NOT PROA_TLS)

@@ -112,8 +112,6 @@ class EntryRuns {
   const EntryRun& at(std::size_t position) const {
     return position == 0 && !empty() ? front() : several_.at(position);
   }
-  // NOLINTNEXTLINE(google-explicit-constructor): programs pass EntryView::runs() as a vector
-  operator std::vector<EntryRun>() const { return {begin(), end()}; }
 
   void push_back(EntryRun run);  ///< its block must not be null
 

@@ -148,7 +148,7 @@ TEST(EntryView, ACopyOfItsRunsOutlivesIt) {
   EntryView view{block(5, 3)};
   const auto one = view.runs();
   view.append(EntryView{block(8, 3)});
-  const std::vector<EntryRun> both = view.runs();
+  const auto both = view.runs();
   view = {};
   ASSERT_EQ(one.size(), 1U);
   EXPECT_EQ(one.at(0).entries().front().index, LogIndex{5});

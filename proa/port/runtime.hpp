@@ -28,21 +28,11 @@ class LaneExecutor : public Executor {
   /// Posts a task that is expected to be short. An implementation may run it on the loop's thread,
   /// because waking another one takes longer. If it lasts long after all, the loop must go on
   /// meanwhile. The simulator decides at random.
-  virtual void post_short(Fn<void()> task);
+  virtual void post_short(Fn<void()> task) { post(std::move(task)); }
   /// As post, for a task that works on no snapshot. It may block on the disk, but need not wait for
   /// one of the threads that snapshots may use.
   virtual void post_marker(Fn<void()> task) { post(std::move(task)); }
-  /// Either runs `task` at once on the loop and returns true, or returns false and the caller posts
-  /// the task. A long task then blocks the loop.
-  [[deprecated("use post_short")]] virtual bool run_inline(Fn<void()>& /*task*/) { return false; }
 };
-
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-inline void LaneExecutor::post_short(Fn<void()> task) {
-  if (!run_inline(task)) post(std::move(task));
-}
-#pragma GCC diagnostic pop
 
 /// Identifies a running timer. 0: none.
 struct TimerId {

@@ -30,5 +30,3 @@ proa_library(testing
           sim/link_cuts_test.cpp sim/power_cuts_test.cpp sim/scheduler_test.cpp sim/shared_content_test.cpp
           sim/sim_file_system_test.cpp sim/sim_network_test.cpp sim/sim_runtime_test.cpp
           sim/sim_streams_test.cpp sim/tape_test.cpp)
-
-proa_moved_headers(proa_testing)

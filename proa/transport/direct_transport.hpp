@@ -37,10 +37,6 @@ class ImmediateDelivery final : public MessageDelivery {
   void carry(DirectMessage message) override { message.deliver(); }
 };
 
-using Parcel [[deprecated("use DirectMessage")]] = DirectMessage;
-using Courier [[deprecated("use MessageDelivery")]] = MessageDelivery;
-using PromptCourier [[deprecated("use ImmediateDelivery")]] = ImmediateDelivery;
-
 /// The DirectTransports of one process by address. Outlives them. Threads: any.
 class DirectNetwork {
  public:

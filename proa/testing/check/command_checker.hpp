@@ -36,8 +36,6 @@ class CommandChecker {
   void failed(AttemptId attempt, const Error& error);
   /// A state machine applies the command. Attempt 0: it came from no client of this checker.
   void applied(AttemptId attempt, LogIndex index);
-  [[deprecated("not needed: the outcome of aborted_by_restore is unknown")]] void replaced_up_to(
-      LogIndex /*last*/) {}
 
   /// What a linearizable read that begins at this moment must see (thesis §6.4): every acknowledged
   /// command, and everything that an earlier read returned.

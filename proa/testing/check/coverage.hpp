@@ -53,7 +53,6 @@ enum class ActiveFault : std::uint8_t {
   after_a_start,  ///< it has not caught up with the commit index at its start
   failing_disk,   ///< a later operation will fail, or the disk is full
   corrupted_disk,
-  rotten_disk [[deprecated]] = corrupted_disk,
 };
 inline constexpr std::size_t kActiveFaults = 12;
 
@@ -68,10 +67,6 @@ struct RequestContext {
   ActiveFault fault = ActiveFault::no_fault;
   bool vote_is_durable = false;  ///< for the candidate that asks
 };
-
-using Struck [[deprecated("use ActiveFault")]] = ActiveFault;
-[[deprecated("use kActiveFaults")]] inline constexpr std::size_t kStruck = kActiveFaults;
-using Meeting [[deprecated("use RequestContext")]] = RequestContext;
 
 Asked asked_by(const Request& request);
 Answer answer_of(const Request& request, const Result<Reply>& reply);
@@ -143,7 +138,6 @@ enum class Sometimes : std::uint8_t {
   rounds_overlapped,
   distant_rounds_overlapped,
   majority_got_round_first,  ///< see Config::majority_first
-  vote_refused_to_stranger [[deprecated]] = vote_refused_to_nonmember,
 };
 inline constexpr std::size_t kSometimes =
     static_cast<std::size_t>(Sometimes::majority_got_round_first) + 1;

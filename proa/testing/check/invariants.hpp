@@ -141,7 +141,6 @@ class Invariants {
     std::optional<ClusterId> cluster = {};     ///< HardState::cluster
   };
   void core_state(std::size_t server, const CoreState& state);
-  using Stand [[deprecated("use CoreState")]] = CoreState;
   void process_ended(std::size_t server);
   /// Forced recovery: the whole log of `server` is committed.
   void recovers(std::size_t server);
@@ -154,15 +153,6 @@ class Invariants {
   /// Called with the first violation.
   void on_violation(std::function<void(const std::string& what)> hook) {
     on_violation_ = std::move(hook);
-  }
-
-  [[deprecated("use set_journal")]] void tell(Journal* journal) { set_journal(journal); }
-  [[deprecated("use disk_corrupted")]] void rots(std::size_t server) { disk_corrupted(server); }
-  [[deprecated("use corruption_found")]] void finds_rot(std::size_t server) {
-    corruption_found(server);
-  }
-  [[deprecated("use core_state")]] void seen(std::size_t server, const CoreState& state) {
-    core_state(server, state);
   }
 
  private:

@@ -29,10 +29,6 @@ std::vector<DiskPlace> snapshot_at_rest(const SimDisk& disk, const std::string& 
 
 /// Changes a bit in the place, or a whole sector. False if the place is empty.
 bool corrupt(SimDisk& disk, const DiskPlace& place, Choices& random);
-[[deprecated("use corrupt")]] inline bool rot(SimDisk& disk, const DiskPlace& place,
-                                              Choices& random) {
-  return corrupt(disk, place, random);
-}
 
 /// Overwrites a block of `onto` with one of `from`, as a misdirected write does.
 bool misdirect(SimDisk& disk, const DiskPlace& onto, const DiskPlace& from, Choices& random);
@@ -40,9 +36,5 @@ bool misdirect(SimDisk& disk, const DiskPlace& onto, const DiskPlace& from, Choi
 /// Gives a sector or block of the place the content that it had before its latest durable write.
 /// False if nothing in the place was ever overwritten.
 bool make_stale(SimDisk& disk, const DiskPlace& place, Choices& random);
-[[deprecated("use make_stale")]] inline bool go_stale(SimDisk& disk, const DiskPlace& place,
-                                                      Choices& random) {
-  return make_stale(disk, place, random);
-}
 
 }  // namespace proa::testing

@@ -23,9 +23,6 @@ enum class DiskTrouble : std::uint8_t {
   corrupt_snapshot,  ///< in the newest snapshot
   misdirected,       ///< a block of one of these files overwrites a block of another one
   stale_read,        ///< a sector or block returns the content before its last write
-  rot_log [[deprecated]] = corrupt_log,
-  rot_stable [[deprecated]] = corrupt_stable,
-  rot_snapshot [[deprecated]] = corrupt_snapshot,
 };
 inline constexpr std::size_t kDiskTroubles = 11;
 const char* name_of(DiskTrouble trouble);
@@ -39,9 +36,6 @@ struct DiskFaultOptions {
 DiskFaultOptions draw_disk_faults(Choices& random);
 /// Whether the simulated disks must keep overwritten content, for stale reads.
 bool needs_old_content(const DiskFaultOptions& options);
-[[deprecated("use needs_old_content")]] inline bool goes_stale(const DiskFaultOptions& options) {
-  return needs_old_content(options);
-}
 
 struct DiskFaultCounters {
   std::array<std::uint64_t, kDiskTroubles> made = {};  ///< by DiskTrouble

@@ -16,7 +16,6 @@ class FaultInjector {
   virtual void stop() = 0;  ///< undoes all its faults, and injects no more
   /// Undoes all its faults, and injects none before `until`. A time in the past ends a suspension.
   virtual void suspend_until(Instant until) = 0;
-  [[deprecated("use suspend_until")]] void truce_until(Instant until) { suspend_until(until); }
   virtual void server_installs(std::size_t /*server*/) {}
   virtual void server_crashed(std::size_t /*server*/) {}
   /// Calls to running servers that are not answered yet. Each must be.
@@ -24,7 +23,5 @@ class FaultInjector {
   /// Names them for the message of a broken rule, as OpenCalls::describe does.
   virtual std::string describe_open_futures() const { return {}; }
 };
-
-using FaultMachine [[deprecated("use FaultInjector")]] = FaultInjector;
 
 }  // namespace proa::testing

@@ -72,6 +72,4 @@ class FaultInjectors final : public FaultInjector {
   std::vector<FaultInjector*> all_;
 };
 
-using FaultMachines [[deprecated("use FaultInjectors")]] = FaultInjectors;
-
 }  // namespace proa::testing

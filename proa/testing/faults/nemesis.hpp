@@ -35,10 +35,6 @@ enum class Move : std::uint8_t {
   lossy_network,        ///< messages are lost, repeated and late
   replace,              ///< a new machine with a new id takes the place of a lost one
   recover,              ///< forced recovery: one server goes on alone, all others are lost
-  ambush_next_leader [[deprecated]] = cut_off_next_leader,
-  ambush_then_crash [[deprecated]] = crash_next_leader,
-  strand_leader [[deprecated]] = isolate_with_writes,
-  strike_install [[deprecated]] = crash_in_install,
 };
 inline constexpr std::size_t kMoves = 21;
 const char* name_of(Move move);
@@ -64,16 +60,11 @@ class Nemesis {
   /// Cancels planned faults and injects none until resume(), for at most this long.
   void suspend(Duration most);
   void resume();
-  [[deprecated("use suspend")]] void begin_truce(Duration most) { suspend(most); }
-  [[deprecated("use resume")]] void end_truce() { resume(); }
   void server_crashed(std::size_t server);
   void server_leads(std::size_t server);
   void server_installs(std::size_t server);
   /// Starts, stops and suspends these together with the nemesis.
   void set_injectors(FaultInjector& others) { others_ = &others; }
-  [[deprecated("use set_injectors")]] void accompany(FaultInjector& others) {
-    set_injectors(others);
-  }
   /// Sends many writes to a server at once.
   void flood_with(std::function<void(std::size_t server)> flood) { flood_ = std::move(flood); }
   const DiskFaultCounters& disk_faults() const { return disk_faults_.counters(); }

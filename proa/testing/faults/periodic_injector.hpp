@@ -55,7 +55,4 @@ class PeriodicInjector : public FaultInjector {
   bool stopped_ = false;
 };
 
-using StrikingMachine [[deprecated("use PeriodicInjector")]] = PeriodicInjector;
-using Rhythm [[deprecated("use InjectionSchedule")]] = InjectionSchedule;
-
 }  // namespace proa::testing

@@ -65,14 +65,4 @@ class UntimelyCalls final : public PeriodicInjector {
   bool waits_for_install_ = false;
 };
 
-using Meddling [[deprecated("use UntimelyCall")]] = UntimelyCall;
-using MeddlerOptions [[deprecated("use UntimelyCallOptions")]] = UntimelyCallOptions;
-using MeddlerCounters [[deprecated("use UntimelyCallCounters")]] = UntimelyCallCounters;
-using Meddler [[deprecated("use UntimelyCalls")]] = UntimelyCalls;
-[[deprecated("use kUntimelyCalls")]] inline constexpr std::size_t kMeddlings = kUntimelyCalls;
-[[deprecated("use draw_untimely_calls")]] inline UntimelyCallOptions draw_meddling(
-    Choices& random) {
-  return draw_untimely_calls(random);
-}
-
 }  // namespace proa::testing

@@ -14,7 +14,6 @@ struct ReadResult {
   std::uint64_t up_to = 0;  ///< the last command it saw, in the units of Requests::known_by_now
   std::uint64_t hash = 0;   ///< of the state; 0 if it is not compared
 };
-using Seen [[deprecated("use ReadResult")]] = ReadResult;
 
 /// Makes the requests of the clients, and checks the results. Threads: one.
 class Requests {

@@ -20,10 +20,4 @@ bool run_fault_slices(Choices& choices, GoesOn goes_on, RunSlice run_slice) {
   return true;
 }
 
-template <class GoesOn, class RunSlice>
-[[deprecated("use run_fault_slices")]] bool run_under_fire(Choices& choices, GoesOn goes_on,
-                                                           RunSlice run_slice) {
-  return run_fault_slices(choices, std::move(goes_on), std::move(run_slice));
-}
-
 }  // namespace proa::testing

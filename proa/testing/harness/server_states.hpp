@@ -12,8 +12,5 @@ bool all_equal(const SimCluster& cluster, LogIndex last_applied);
 
 /// Log, commit index, role and configuration of each server, one a line.
 std::string describe_servers(const SimCluster& cluster);
-[[deprecated("use describe_servers")]] inline std::string stands(const SimCluster& cluster) {
-  return describe_servers(cluster);
-}
 
 }  // namespace proa::testing

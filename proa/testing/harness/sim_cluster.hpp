@@ -177,7 +177,6 @@ class SimCluster {
   /// Crashes the server right before or right after its next sync of a file.
   void crash_at_sync(std::size_t server, bool after, Crash kind);
   void cancel_crash(std::size_t server);  ///< a planned one
-  [[deprecated("use cancel_crash")]] void calm(std::size_t server) { cancel_crash(server); }
   /// Replaces a server that is down by a new machine with an empty disk and a new id. The new
   /// server has the same number and is not a member of the cluster.
   void replace(std::size_t server, bool keeps_address = false);

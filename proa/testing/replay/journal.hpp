@@ -35,7 +35,6 @@ enum class Happening : std::uint8_t {
 enum class ServerState : std::uint8_t { down, follower, candidate, leader };
 
 inline constexpr std::size_t kNoServer = SIZE_MAX;
-[[deprecated("use kNoServer")]] inline constexpr std::size_t kNobody = kNoServer;
 
 /// A line of a journal. Servers are numbers from 0.
 struct JournalEvent {
@@ -70,10 +69,6 @@ class Journal {
   void close() { closed_ = true; }
   /// Records a change of role, term or commit index since the last call.
   void set_state(std::size_t server, ServerState state, Term term, LogIndex commit);
-  [[deprecated("use set_state")]] void stands(std::size_t server, ServerState state, Term term,
-                                              LogIndex commit) {
-    set_state(server, state, term, commit);
-  }
   void ended(std::size_t server, const char* how);
 
  private:

@@ -68,7 +68,6 @@ class SimFileSystem final : public FileSystem {
     crash_bytes_.reset();
     crash_moment_.reset();
   }
-  [[deprecated("use cancel_crash")]] void calm() { cancel_crash(); }
 
   void inject(DiskFault fault) { faults_.push_back(fault); }
   std::uint64_t operations() const { return operations_; }

@@ -91,21 +91,24 @@ void SimLane::deliver_posted() {
   runtime_.wake_if_needed();
 }
 
-bool SimLane::run_inline(Fn<void()>& task) {
+bool SimLane::may_run_on_loop() {
   if (runtime_.killed_ || !queue_.empty() || busy() || undelivered_ > 0) return false;
   if (runtime_.is_blocked(lane_)) return false;
   if (runtime_.loop_depth_ == 0 || runtime_.inline_running_ != nullptr) return false;
-  const auto lane = static_cast<std::size_t>(lane_);
   runtime_.random_.begin("inline");
-  if (!runtime_.random_.percent(runtime_.options_.inline_percent[lane])) return false;
+  return runtime_.random_.percent(
+      runtime_.options_.inline_percent[static_cast<std::size_t>(lane_)]);
+}
+
+void SimLane::post_short(Fn<void()> task) {
+  if (!may_run_on_loop()) return post(std::move(task));
   running_ = true;
   runtime_.inline_running_ = this;
   task();
   runtime_.inline_running_ = nullptr;
   running_ = false;
-  ++runtime_.counters_[lane].inline_tasks;
+  ++runtime_.counters_[static_cast<std::size_t>(lane_)].inline_tasks;
   runtime_.ahead_ += runtime_.task_duration(lane_);
-  return true;
 }
 
 void SimLane::drop_all() {

@@ -14,12 +14,13 @@ class SimLane final : public LaneExecutor {
   ~SimLane() override;
 
   void post(Fn<void()> task) override;
-  bool run_inline(Fn<void()>& task) override;
+  void post_short(Fn<void()> task) override;
 
  private:
   friend class SimRuntime;
 
   bool busy() const { return running_ || end_ != EventId{}; }
+  bool may_run_on_loop();
   void enqueue(Fn<void()> task);
   void begin_later(Instant earliest);
   void begin_anew();

@@ -18,8 +18,9 @@ inline constexpr std::size_t kLanes = 4;
 
 /// Delays of a simulated process. Chances are in percent.
 struct SimRuntimeOptions {
-  std::uint32_t server = 0;                               ///< for the trace
-  std::array<std::uint64_t, kLanes> inline_percent = {};  ///< by Lane: chance of run_inline
+  std::uint32_t server = 0;  ///< for the trace
+  /// By Lane: the chance that a short task runs on the loop.
+  std::array<std::uint64_t, kLanes> inline_percent = {};
   Duration wake_max = std::chrono::microseconds{40};      ///< from a post to the turn that runs it
   Duration dispatch_max = std::chrono::microseconds{60};  ///< from a post to the start on a lane
   Duration timer_late_max = std::chrono::microseconds{100};
