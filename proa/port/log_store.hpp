@@ -47,12 +47,13 @@ class LogStore {
   virtual std::uint64_t bytes() const { return 0; }
   /// What the disk of the log can hold, with everything that is on it; 0: unknown. Any thread.
   virtual std::uint64_t disk_bytes() const { return 0; }
-  /// Commands must be refused: the rest of the disk is needed for a new term, and for the snapshot
-  /// that makes room. Writes still succeed for a while. Needs first_within. Any thread.
-  virtual bool is_full() const { return false; }
-  /// Whether a leader may take commands that leave `bytes` of entries to be written. A store that
-  /// wraps another one must pass this on too. Any thread.
-  virtual bool has_space_for(std::uint64_t /*bytes*/) const { return !is_full(); }
+  /// Whether a leader may take commands that leave `bytes` of entries to be written. If not, the
+  /// rest of the disk is needed for a new term, and for the snapshot that makes room; writes still
+  /// succeed for a while. Needs first_within. A store that wraps another one must pass this on. Any
+  /// thread.
+  virtual bool has_space_for(std::uint64_t /*bytes*/) const { return true; }
+
+  bool is_full() const { return !has_space_for(0); }
 };
 
 }  // namespace proa

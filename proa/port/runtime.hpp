@@ -27,11 +27,9 @@ class LaneExecutor : public Executor {
  public:
   /// Posts a task that is expected to be short. An implementation may run it on the loop's thread,
   /// because waking another one takes longer. If it lasts long after all, the loop must go on
-  /// meanwhile. The simulator decides at random.
+  /// meanwhile. The simulator decides at random. A short task of the snapshot lane never runs on
+  /// the loop, and does not wait for one of the threads that snapshots may use.
   virtual void post_short(Fn<void()> task) { post(std::move(task)); }
-  /// As post, for a task that works on no snapshot. It may block on the disk, but need not wait for
-  /// one of the threads that snapshots may use.
-  virtual void post_marker(Fn<void()> task) { post(std::move(task)); }
 };
 
 /// Identifies a running timer. 0: none.

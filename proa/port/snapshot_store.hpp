@@ -17,12 +17,15 @@ class SnapshotSink {
  public:
   virtual ~SnapshotSink() = default;  ///< cancels, unless closed or cancelled
   virtual Result<void> write(ByteView bytes) = 0;
-  /// Makes the snapshot durable and adds it to the list. A second close or cancel does nothing and
+  /// Makes the snapshot durable and adds it to the list. A second close or cancel
   /// succeeds. After an error with Outcome::not_executed the snapshot is gone for good; after any
   /// other error it may appear at the next start.
   virtual Result<void> close() = 0;
-  /// As close, but leaves the removal of old snapshots, which may take seconds, to a later close.
-  virtual Result<void> close_and_keep_old() { return close(); }
+  /// Asks, right before the first close, to leave the removal of old snapshots to a second close.
+  /// False: the sink cannot. After true a server opens the snapshot while the sink lives, and
+  /// closes again after a restore that succeeds. After a refusal or a stop, any thread may destroy
+  /// the sink.
+  virtual bool defer_removal() { return false; }
   virtual Result<void> cancel() = 0;  ///< removes the unfinished snapshot
   virtual const std::string& id() const = 0;
   /// Has the effect of write for each piece, in order. Override it to avoid a copy.
@@ -38,7 +41,7 @@ struct OpenSnapshot {
   std::unique_ptr<ByteSource> state = {};  ///< gives `meta.size` bytes
 };
 
-/// Stores snapshots of the state machine. Keep two or more, unless allows_late_removal is true: the
+/// Stores snapshots of the state machine. Keep two or more, unless the sinks can defer_removal: the
 /// newest may be refused and removed. Blocking. Threads: open before all others; then any lane.
 class SnapshotStore {
  public:
@@ -62,10 +65,6 @@ class SnapshotStore {
   virtual Result<OpenSnapshot> open_with_late_check(const std::string& id) const {
     return open(id);
   }
-  /// True lets a follower restore a received snapshot before old ones are removed. It then calls
-  /// close_and_keep_old, opens the snapshot while the sink lives, and calls close after a restore
-  /// that succeeds. After a refusal or a stop, any thread may destroy the sink.
-  virtual bool allows_late_removal() const { return false; }
   /// Names each snapshot that list() leaves out as damaged, with the damage. A start logs them.
   virtual Result<std::vector<std::string>> unlisted() const { return std::vector<std::string>{}; }
 };

@@ -52,7 +52,6 @@ class FileSnapshotStore final : public SnapshotStore {
   Result<OpenSnapshot> open(const std::string& id) const override;
   Result<OpenSnapshot> open_with_late_check(const std::string& id) const override;
   Result<void> remove(const std::string& id) override;
-  bool allows_late_removal() const override { return true; }
 
  private:
   class Folder;

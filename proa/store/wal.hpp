@@ -53,7 +53,6 @@ class Wal final : public LogStore {
   LogIndex first_within(std::uint64_t bytes) const override;
   std::uint64_t bytes() const override;
   std::uint64_t disk_bytes() const override;
-  bool is_full() const override;
   bool has_space_for(std::uint64_t bytes) const override;
 
   WalCounters counters() const;
@@ -66,6 +65,7 @@ class Wal final : public LogStore {
   Result<bool> prepare_step();
   Result<bool> prepare_next_segment();
   bool has_space_for_segment() const;
+  bool lacks_next_segment() const;
   std::size_t spares_max() const;
   Result<bool> recycle_one();
   Result<void> recycle_all();

@@ -196,7 +196,7 @@ void LogWriter::prepare_if_needed(std::size_t written) {
 void LogWriter::prepare() {
   if (std::exchange(preparing_, true)) return;
   written_since_prepared_ = 0;
-  around_.snapshot_lane.post_marker(lane_task(
+  around_.snapshot_lane.post_short(lane_task(
       parts_->runtime, [logs = parts_->logs] { return logs->prepare(); },
       lifetime_.guard([this](Result<bool> more) {
         preparing_ = false;

@@ -89,10 +89,9 @@ class SnapshotReceiver::Storing : public std::enable_shared_from_this<Storing> {
     }
     PROA_TRY(write_held());
     // The state machine may need the space of the old snapshots for its own files.
-    keeps_old_ =
-        snapshots_->allows_late_removal() && logs_ != nullptr && logs_->has_space_for(meta().size);
+    keeps_old_ = logs_ != nullptr && logs_->has_space_for(meta().size) && sink_->defer_removal();
     has_tried_close_ = true;
-    PROA_TRY(keeps_old_ ? sink_->close_and_keep_old() : sink_->close());
+    PROA_TRY(sink_->close());
     return sink_->id();
   }
 

@@ -55,7 +55,8 @@ void StateCopier::end(Result<void> result) {
 
 Result<std::string> StateCopier::close() {
   if (cancelled_.copy()) return refused(Errc::shutdown, "cancelled");
-  PROA_TRY(sink_->close_and_keep_old());
+  keeps_old_ = sink_->defer_removal();
+  PROA_TRY(sink_->close());
   return sink_->id();
 }
 

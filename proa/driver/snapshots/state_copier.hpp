@@ -27,6 +27,7 @@ class StateCopier : public std::enable_shared_from_this<StateCopier> {
   void start(SnapshotMeta meta, Fn<void(Result<void>)> copied);
   /// Makes the copied state durable, unless cancel() came first. On the snapshot lane.
   Result<std::string> close();
+  bool keeps_old() const { return keeps_old_; }  ///< whether close() has left the old snapshots
   /// After close(): removes old snapshots, on the lane. Otherwise the next snapshot does that.
   void remove_old();
   /// Removes the written part, on the lane. `copied` is not called after this.
@@ -44,6 +45,7 @@ class StateCopier : public std::enable_shared_from_this<StateCopier> {
   Guarded<bool> cancelled_;
   std::unique_ptr<SnapshotSink> sink_;
   std::uint64_t bytes_ = 0;
+  bool keeps_old_ = false;
 };
 
 }  // namespace proa::driver

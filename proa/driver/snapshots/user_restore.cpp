@@ -60,9 +60,15 @@ void UserRestore::close(const core::RestoreOrder& order) {
   around_.applier.pause();
   around_.turn.step(core::RestoreClosing{.id = order.id});
   around_.snapshot_lane.post(lane_task(
-      parts_.runtime, [copier = running_->copier] { return copier->close(); },
-      lifetime_.guard(
-          [this, order](Result<std::string> stored) { on_closed(order, std::move(stored)); })));
+      parts_.runtime,
+      [copier = running_->copier] {
+        Result<std::string> stored = copier->close();
+        return std::pair{std::move(stored), copier->keeps_old()};
+      },
+      lifetime_.guard([this, order](std::pair<Result<std::string>, bool> closed) {
+        keeps_old_ = closed.second;
+        on_closed(order, std::move(closed.first));
+      })));
 }
 
 void UserRestore::on_closed(const core::RestoreOrder& order, Result<std::string> stored) {
@@ -91,10 +97,10 @@ void UserRestore::abandon(const core::RestoreOrder& order, const std::string& id
   const bool needs_one = around_.core.view().snapshot.index != LogIndex{};
   around_.snapshot_lane.post(lane_task(
       parts_.runtime,
-      [snapshots = parts_.snapshots, id, needs_one] {
+      [snapshots = parts_.snapshots, id, needs_one, keeps_old = keeps_old_] {
         // Another store may have no old snapshot left, and this one is better than none.
-        return snapshots->allows_late_removal() ? take_back(*snapshots, id, needs_one)
-                                                : remove_refused(*snapshots, id, needs_one);
+        return keeps_old ? take_back(*snapshots, id, needs_one)
+                         : remove_refused(*snapshots, id, needs_one);
       },
       lifetime_.guard([this, order](const Result<bool>& removed) {
         Error why{.code = Errc::io_error, .detail = "leadership was lost during a restore"};
@@ -133,7 +139,7 @@ void UserRestore::on_refused(const core::RestoreOrder& order, const std::string&
   }
   const bool needs_one = around_.core.view().snapshot.index != LogIndex{};
   // The snapshot may be intact and readable later, and then it is better than none.
-  const bool keeps_one = why.code == Errc::io_error && !parts_.snapshots->allows_late_removal();
+  const bool keeps_one = why.code == Errc::io_error && !keeps_old_;
   const Result<bool> removed = keeps_one ? remove_refused(*parts_.snapshots, id, needs_one)
                                          : take_back(*parts_.snapshots, id, needs_one);
   if (removed && *removed) {

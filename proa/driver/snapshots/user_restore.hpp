@@ -64,6 +64,7 @@ class UserRestore {
   Surroundings around_;
   std::optional<Running> running_;
   bool is_closing_ = false;  ///< or removing the snapshot again; also after on_failed()
+  bool keeps_old_ = false;   ///< the last close has left the old snapshots
   Lifetime lifetime_;
 };
 

@@ -187,7 +187,7 @@ class ScriptedLog final : public LogStore {
     return to_prepare > 0;
   }
   LogIndex first_within(std::uint64_t bytes) const override { return store_.first_within(bytes); }
-  bool is_full() const override { return disk_is_full; }
+  bool has_space_for(std::uint64_t) const override { return !disk_is_full; }
 
   bool fails = false;
   bool read_fails = false;
@@ -245,7 +245,6 @@ class ScriptedSnapshots final : public SnapshotStore {
   Result<void> remove(const std::string& id) override {
     return removes ? store_.remove(id) : SnapshotStore::remove(id);
   }
-  bool allows_late_removal() const override { return removes_late; }
 
   void make_newest_unreadable() { unreadable_.insert(list()->front().id); }
   void break_newest_after_opening() { broken_ = list()->front().id; }
@@ -273,19 +272,18 @@ class ScriptedSnapshots final : public SnapshotStore {
       return sink_->write_pieces(pieces);
     }
     Result<void> close() override {
-      ++store_.closes;
-      return close_and_keep_old();
-    }
-    Result<void> close_and_keep_old() override {
+      if (!std::exchange(defers_removal_, false)) ++store_.closes;
       if (store_.close_fails) return fail(*store_.close_fails);
       return sink_->close();
     }
+    bool defer_removal() override { return defers_removal_ = store_.removes_late; }
     Result<void> cancel() override { return sink_->cancel(); }
     const std::string& id() const override { return sink_->id(); }
 
    private:
     std::unique_ptr<SnapshotSink> sink_;
     ScriptedSnapshots& store_;
+    bool defers_removal_ = false;
   };
 
   MemorySnapshotStore store_;

@@ -62,9 +62,9 @@ class Lifetime {
   void when_drained(const std::shared_ptr<Runtime>& runtime, LaneExecutor& lane,
                     Fn<void()> done) const {
     auto wait_again = [&runtime, &lane, done = guard(std::move(done))]() mutable {
-      lane.post_marker(lane_task(runtime, [] {}, std::move(done)));
+      lane.post_short(lane_task(runtime, [] {}, std::move(done)));
     };
-    lane.post_marker(lane_task(runtime, [] {}, guard(std::move(wait_again))));
+    lane.post_short(lane_task(runtime, [] {}, guard(std::move(wait_again))));
   }
 
  private:

@@ -47,9 +47,6 @@ class PoolLane final : public LaneExecutor {
 
   void post(Fn<void()> task) override { pool_.enqueue(state_, {.run = std::move(task)}); }
   void post_short(Fn<void()> task) override { pool_.enqueue_short(state_, std::move(task)); }
-  void post_marker(Fn<void()> task) override {
-    pool_.enqueue(state_, {.run = std::move(task), .is_marker = true});
-  }
 
  private:
   LanePool& pool_;

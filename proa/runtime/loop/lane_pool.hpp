@@ -22,12 +22,11 @@ class LoopRuntime;
 struct LaneState {
   struct Task {
     Fn<void()> run = {};
-    bool is_short = false;   ///< expected to be: its duration decides where the next ones run
-    bool is_marker = false;  ///< see LaneExecutor::post_marker
+    bool is_short = false;  ///< expected to be: its duration decides where the next ones run
   };
   LaneState(Lane kind, Duration short_task_max)
       : lane(kind), limit(short_task_max), durations(limit) {}
-  bool next_is_background() const { return lane == Lane::snapshot && !queue.front().is_marker; }
+  bool next_is_background() const { return lane == Lane::snapshot && !queue.front().is_short; }
 
   const Lane lane;
   const Duration limit;  ///< 0: no task runs on the loop's thread

@@ -268,7 +268,7 @@ TEST_F(Lanes, SnapshotsDoNotTakeTheThreadsOfTheOthers) {
   log->post([&] { written.set_value(); });
   written.get_future().wait();
   std::promise<void> reached;  // a node that stops does not wait for the snapshots of others
-  snapshots.back()->post_marker([&] { reached.set_value(); });
+  snapshots.back()->post_short([&] { reached.set_value(); });
   reached.get_future().wait();
   release.set_value();
   Fn<void()> destroy = [&] {

@@ -118,23 +118,22 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
   }
 
   Result<void> close() override {
-    PROA_TRY(close_and_keep_old());
+    if (!std::exchange(ended_, true)) {
+      if (auto published = publish(); !published) {
+        state_.reset();
+        (void)folder_->discard(unfinished_);  // report the first error
+        return published;
+      }
+      keeps_old_ = true;
+      if (defers_removal_) return {};
+    }
     if (!std::exchange(keeps_old_, false)) return {};
     // This snapshot is stored; after an error the next create tries again.
     if (const auto stored = folder_->list_all()) (void)folder_->remove_old(*stored);
     return {};
   }
 
-  Result<void> close_and_keep_old() override {
-    if (std::exchange(ended_, true)) return {};
-    if (auto published = publish(); !published) {
-      state_.reset();
-      (void)folder_->discard(unfinished_);  // report the first error
-      return published;
-    }
-    keeps_old_ = true;
-    return {};
-  }
+  bool defer_removal() override { return defers_removal_ = true; }
 
   Result<void> cancel() override {
     if (std::exchange(ended_, true)) return {};
@@ -219,6 +218,7 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
   std::uint64_t synced_ = 0;
   Result<void> written_ = {};  ///< the first error: the state may lack bytes after it
   bool ended_ = false;
+  bool defers_removal_ = false;
   bool keeps_old_ = false;
 };
 

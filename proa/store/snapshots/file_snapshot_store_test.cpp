@@ -256,9 +256,8 @@ TEST(FileSnapshotStore, KeepsRetainSnapshotsAndRemovesTheOldest) {
   EXPECT_EQ(ids_of(snapshots), (std::vector<std::string>{"2-11-1000", "2-10-1000"}));
   EXPECT_EQ(files->list(kDirectory + "/snapshots").value().size(), 2U);
 
-  EXPECT_TRUE(snapshots.allows_late_removal());
   const auto sink = snapshots.create(meta_at(2, 12)).value();
-  ASSERT_TRUE(sink->close_and_keep_old());
+  ASSERT_TRUE(sink->defer_removal() && sink->close());
   EXPECT_EQ(ids_of(snapshots), (std::vector<std::string>{"2-12-1000", "2-11-1000"}));
   EXPECT_EQ(files->list(kDirectory + "/snapshots").value().size(), 3U);
   ASSERT_TRUE(sink->close());

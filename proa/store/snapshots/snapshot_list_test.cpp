@@ -15,7 +15,7 @@ TEST(SnapshotList, SkipsASnapshotThatIsRemovedMeanwhile) {
   const auto old = snapshots.create({.last = {{1}, {3}}}).value();
   ASSERT_TRUE(old->close());
   const auto newest = snapshots.create({.last = {{1}, {5}}}).value();
-  ASSERT_TRUE(newest->close_and_keep_old());
+  ASSERT_TRUE(newest->defer_removal() && newest->close());
 
   bool removed = false;
   watch.before_open = [&](const std::string& path) {

@@ -140,7 +140,7 @@ bool Wal::has_space_for_segment() const {
   return files_->free_bytes(directory_) >= 2 * segment;
 }
 
-bool Wal::is_full() const {
+bool Wal::lacks_next_segment() const {
   const bool needs_spare = shared_->work.with(
       [](const auto& work) { return work.room < work.data_bytes / 2 && !work.makes_spare; });
   return needs_spare && shared_->spares->ready() == 0 && !has_space_for_segment();
@@ -149,7 +149,7 @@ bool Wal::is_full() const {
 /// A quarter of a segment stays for terms and removals. Asks the file system only if the bytes need
 /// a segment that does not exist yet. Large batches may leave half of each segment empty.
 bool Wal::has_space_for(std::uint64_t bytes) const {
-  if (is_full()) return false;
+  if (lacks_next_segment()) return false;
   const auto [room, segment] =
       shared_->work.with([](const auto& work) { return std::pair{work.room, work.data_bytes}; });
   if (bytes + segment / 4 <= room) return true;

@@ -21,25 +21,23 @@ class CheckedSink final : public SnapshotSink {
     if (hooks_->states_are_equal) state_.add(bytes);
     return inner_->write(bytes);
   }
-  Result<void> close() override {
-    return is_stored_ ? inner_->close() : store(&SnapshotSink::close);
-  }
-  Result<void> close_and_keep_old() override {
+  Result<void> close() override { return is_stored_ ? inner_->close() : store(); }
+  bool defer_removal() override {
     if (hooks_->keeps_old) hooks_->keeps_old();
-    return store(&SnapshotSink::close_and_keep_old);
+    return inner_->defer_removal();
   }
   Result<void> cancel() override { return inner_->cancel(); }
   const std::string& id() const override { return inner_->id(); }
 
  private:
-  Result<void> store(Result<void> (SnapshotSink::*closing)()) {
+  Result<void> store() {
     if (invariants_->is_users_restore(server_, meta_)) {
       PROA_TRY(ask_hook());
     } else {
       invariants_->snapshot_write_ends(server_, meta_);
       if (is_from_outside_ && hooks_->installs) hooks_->installs();
     }
-    PROA_TRY((*inner_.*closing)());
+    PROA_TRY(inner_->close());
     is_stored_ = true;
     invariants_->snapshot_stored(server_, meta_, hooks_->states_are_equal ? state_.value() : 0);
     if (Journal* journal = invariants_->journal()) {

@@ -35,7 +35,6 @@ class CheckedSnapshotStore final : public SnapshotStore {
   Result<OpenSnapshot> open(const std::string& id) const override;
   Result<OpenSnapshot> open_with_late_check(const std::string& id) const override;
   Result<void> remove(const std::string& id) override;
-  bool allows_late_removal() const override { return inner_->allows_late_removal(); }
 
  private:
   std::shared_ptr<SnapshotStore> inner_;

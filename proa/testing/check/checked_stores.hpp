@@ -31,7 +31,6 @@ class CheckedLogStore final : public LogStore {
   LogIndex first_within(std::uint64_t bytes) const override { return inner_->first_within(bytes); }
   std::uint64_t bytes() const override { return inner_->bytes(); }
   std::uint64_t disk_bytes() const override { return inner_->disk_bytes(); }
-  bool is_full() const override { return inner_->is_full(); }
   bool has_space_for(std::uint64_t bytes) const override { return inner_->has_space_for(bytes); }
 
  private:

@@ -93,7 +93,7 @@ void SimLane::deliver_posted() {
 
 bool SimLane::may_run_on_loop() {
   if (runtime_.killed_ || !queue_.empty() || busy() || undelivered_ > 0) return false;
-  if (runtime_.is_blocked(lane_)) return false;
+  if (lane_ == Lane::snapshot || runtime_.is_blocked(lane_)) return false;
   if (runtime_.loop_depth_ == 0 || runtime_.inline_running_ != nullptr) return false;
   runtime_.random_.begin("inline");
   return runtime_.random_.percent(
