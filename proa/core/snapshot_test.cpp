@@ -114,7 +114,7 @@ TEST(InstallSnapshot, ThatEndsInAnEarlierTermThanACommittedEntryIsRefusedAndRepo
   EXPECT_EQ(effects.install, RequestId{2});
 }
 
-// recover_cluster commits what a server has, also entries that the new leader's log lacks. Terms
+// A recovery commits what a server has, also entries that the new leader's log lacks. Terms
 // never fall along a log, so a later term before the end of the own snapshot shows another log.
 TEST(Snapshot, ThatEndsInAnEarlierTermThanTheLeadersEntriesIsReported) {
   Consensus server{t0, trailing(0), log_of({1, 1, 1, 1, 1}, {5}, {1})};

@@ -219,7 +219,8 @@ TEST_F(ClusterIdentity, IsNewAfterARecovery) {
     Node& node = nodes[repeated - 1];
     for (std::size_t i = 0; i < repeated; ++i) {
       TextFsm fsm;
-      const Result<void> done = recover_cluster(node.config, fsm, node.stores(), remaining);
+      const Result<void> done =
+          recover_cluster_with_nonce(node.config, fsm, node.stores(), remaining, 1);
       ASSERT_TRUE(done) << to_string(done.error());
       start(node, node.config.local_id.value, "a" + std::to_string(repeated));
       node.raft.reset();
@@ -237,7 +238,7 @@ TEST_F(ClusterIdentity, IsNewAfterARecovery) {
   const ClusterId first = nodes[0].raft->status().cluster;
   nodes[0].raft.reset();
   TextFsm fsm;
-  ASSERT_TRUE(recover_cluster(nodes[0].config, fsm, nodes[0].stores(), remaining));
+  ASSERT_TRUE(recover_cluster_with_nonce(nodes[0].config, fsm, nodes[0].stores(), remaining, 1));
   start(nodes[0], "n1", "a1");
   EXPECT_NE(nodes[0].raft->status().cluster, first) << "a later recovery is another one";
 }

@@ -100,7 +100,8 @@ TEST_F(LogEnd, IsGivenUpByARecoveryWithAWarning) {
   stop("a");
   lose_last_entry();
   TextFsm fsm;
-  ASSERT_TRUE(recover_cluster(nodes["a"].config, fsm, nodes["a"].stores(), voters("a")));
+  ASSERT_TRUE(
+      recover_cluster_with_nonce(nodes["a"].config, fsm, nodes["a"].stores(), voters("a"), 1));
   EXPECT_TRUE(has_logged("the recovery accepts that"));
   start("a");
   EXPECT_TRUE(all_hold("x"));

@@ -270,7 +270,7 @@ TEST_F(OwnStorage, SkipsNoNewCommandAfterARecoveryFromAShorterLog) {
   run_and_add(3);
   database = {.total = 13, .index = database.index + 10};
   DatabaseFsm fsm{database};
-  ASSERT_TRUE(recover_cluster(config, fsm, {*logs, *stable, *snapshots}, alone));
+  ASSERT_TRUE(recover_cluster_with_nonce(config, fsm, {*logs, *stable, *snapshots}, alone, 1));
   run_and_add(1);
   EXPECT_EQ(database.total, 14);
 }

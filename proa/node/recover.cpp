@@ -96,11 +96,6 @@ Result<void> store(Fsm& fsm, Stores stores, const SnapshotMeta& meta, std::uint6
 
 }  // namespace
 
-Result<void> recover_cluster(const Config& config, Fsm& fsm, Stores stores,
-                             const Configuration& configuration) {
-  return recover_cluster_with_nonce(config, fsm, stores, configuration, 0);
-}
-
 Result<void> recover_cluster_with_nonce(const Config& config, Fsm& fsm, Stores stores,
                                         const Configuration& configuration, std::uint64_t nonce) {
   PROA_TRY(validate(config));

@@ -41,7 +41,7 @@ TEST_F(Recovery, PutsSnapshotAndLogIntoANewSnapshotWithTheNewConfiguration) {
   ASSERT_TRUE(driver::save(stable, HardState{.term = {7}}));
   ASSERT_TRUE(logs.write(
       {.restart_after = LogPosition{{1}, {3}}, .entries = driver::entries_at(4, {2, 2})}));
-  const Result<void> done = recover_cluster(config(), fsm, stores(), alone());
+  const Result<void> done = recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1);
   ASSERT_TRUE(done) << to_string(done.error());
 
   const SnapshotMeta newest = snapshots.list()->front();
@@ -59,7 +59,7 @@ TEST_F(Recovery, PutsSnapshotAndLogIntoANewSnapshotWithTheNewConfiguration) {
 TEST_F(Recovery, IgnoresALogThatTheSnapshotHasReplaced) {
   ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1, 1, 1, 1})}));
   store({{2}, {3}}, "s");
-  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  ASSERT_TRUE(recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1));
   EXPECT_EQ(fsm.text, "s");
   EXPECT_EQ(logs.open()->log.entries.first, LogIndex{4});
 }
@@ -73,7 +73,7 @@ TEST_F(Recovery, RemovesASnapshotOnlyIfTheLogIsCommittedWithoutItInALaterTerm) {
 
   ASSERT_TRUE(logs.write({.entries = driver::entries_at(5, {4}), .commit_hint = {3}}));
   ASSERT_TRUE(driver::save(stable, HardState{.term = {4}}));
-  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  ASSERT_TRUE(recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1));
   EXPECT_EQ(fsm.text, "c1c2c3c4c5");
 }
 
@@ -81,7 +81,7 @@ TEST_F(Recovery, RemovesASnapshotOnlyIfTheLogIsCommittedWithoutItInALaterTerm) {
 TEST_F(Recovery, EndsTheWaitForLostEntries) {
   ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1})}));
   ASSERT_TRUE(driver::save(stable, HardState{.term = {7}, .repair_floor = {{{6}, {9}}}}));
-  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  ASSERT_TRUE(recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1));
   EXPECT_EQ(driver::load_hard_state(stable)->repair_floor, std::nullopt);
 }
 
@@ -101,7 +101,7 @@ struct OwnLog final : LogStore {
 TEST_F(Recovery, RefusesALogStoreThatReportsNoTerms) {
   OwnLog own;
   const Stores with_own{.logs = own, .stable = stable, .snapshots = snapshots};
-  const Result<void> done = recover_cluster(config(), fsm, with_own, alone());
+  const Result<void> done = recover_cluster_with_nonce(config(), fsm, with_own, alone(), 1);
   ASSERT_FALSE(done);
   EXPECT_EQ(done.error().code, Errc::corrupt);
   EXPECT_TRUE(snapshots.list()->empty());
@@ -112,15 +112,15 @@ TEST_F(Recovery, IgnoresATermThatStartsAfterTheLastEntry) {
   OwnLog own;
   own.term_starts = {{{1}, {1}}, {{2}, {3}}};
   const Stores with_own{.logs = own, .stable = stable, .snapshots = snapshots};
-  ASSERT_TRUE(recover_cluster(config(), fsm, with_own, alone()));
+  ASSERT_TRUE(recover_cluster_with_nonce(config(), fsm, with_own, alone(), 1));
   EXPECT_EQ(snapshots.list()->front().last, (LogPosition{{1}, {2}}));
 }
 
 TEST_F(Recovery, CanBeRepeated) {
   ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1})}));
-  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  ASSERT_TRUE(recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1));
   TextFsm second;
-  const Result<void> done = recover_cluster(config(), second, stores(), alone());
+  const Result<void> done = recover_cluster_with_nonce(config(), second, stores(), alone(), 1);
   ASSERT_TRUE(done) << to_string(done.error());
   EXPECT_EQ(second.text, "c1c2");
   EXPECT_EQ(snapshots.list()->front().last, (LogPosition{{1}, {2}}));
@@ -133,7 +133,7 @@ TEST_F(Recovery, RenewsAnIdentityThatOnlyTheSnapshotHas) {
                               .cluster = {7}};
   ASSERT_TRUE((*snapshots.create(received))->close());
   ASSERT_TRUE(driver::save(stable, HardState{.term = {7}}));
-  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  ASSERT_TRUE(recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1));
   const ClusterId renewed = driver::load_hard_state(stable)->cluster;
   EXPECT_NE(renewed, ClusterId{});
 
@@ -157,14 +157,15 @@ TEST_F(Recovery, GivesEachNonceAnIdentityOfItsOwn) {
 }
 
 TEST_F(Recovery, IsRefusedWhereThereIsNothing) {
-  const Result<void> done = recover_cluster(config(), fsm, stores(), alone());
+  const Result<void> done = recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1);
   ASSERT_FALSE(done);
   EXPECT_EQ(done.error().code, Errc::invalid_config);
 }
 
 TEST_F(Recovery, IsRefusedWhereThereIsOnlyATerm) {
   ASSERT_TRUE(driver::save(stores().stable, HardState{.term = {7}}));
-  EXPECT_EQ(recover_cluster(config(), fsm, stores(), alone()).error().code, Errc::invalid_config);
+  EXPECT_EQ(recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1).error().code,
+            Errc::invalid_config);
   EXPECT_TRUE(stores().snapshots.list()->empty());
 }
 
@@ -215,9 +216,9 @@ TEST_F(Recovery, FailsIfTheStoreListsTheOldSnapshotFirst) {
   };
   store({{1}, {3}}, "s");
   OldestFirst reversed(snapshots);
-  const Result<void> done =
-      recover_cluster(config(), fsm, {.logs = logs, .stable = stable, .snapshots = reversed},
-                      {.servers = {{.id = {"a"}, .address = {"a:2"}}}});
+  const Result<void> done = recover_cluster_with_nonce(
+      config(), fsm, {.logs = logs, .stable = stable, .snapshots = reversed},
+      {.servers = {{.id = {"a"}, .address = {"a:2"}}}}, 1);
   ASSERT_FALSE(done);
   EXPECT_NE(done.error().detail.find("the later one first"), std::string::npos);
 }
@@ -240,7 +241,7 @@ TEST_F(Recovery, FailsIfTheLogBeginsBehindTheUsableSnapshots) {
   for (const bool has_snapshots : {false, true}) {
     if (has_snapshots) store({{1}, {3}}, "old");
     if (has_snapshots) store({{1}, {5}}, "corrupt");
-    const Result<void> done = recover_cluster(config(), fsm, stores(), alone());
+    const Result<void> done = recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1);
     ASSERT_FALSE(done);
     EXPECT_EQ(done.error().code, Errc::corrupt);
     EXPECT_EQ(logs.open()->log.entries.first, LogIndex{6});
@@ -252,18 +253,18 @@ TEST_F(Recovery, FailsIfTheLogEndsBeforeASnapshotThatCannotBeRestored) {
   ASSERT_TRUE(logs.write({.entries = driver::entries_at(1, {1, 1, 1, 1})}));
   store({{1}, {3}}, "old");
   store({{2}, {9}}, "corrupt");
-  const Result<void> done = recover_cluster(config(), fsm, stores(), alone());
+  const Result<void> done = recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1);
   ASSERT_FALSE(done);
   EXPECT_EQ(done.error().code, Errc::corrupt);
 
   ASSERT_TRUE(snapshots.remove(snapshots.list()->front().id));
-  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  ASSERT_TRUE(recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1));
   EXPECT_EQ(fsm.text, "oldc4");
 }
 
 TEST_F(Recovery, GivesACopiedSnapshotTheTermThatAStartNeeds) {
   store({{4}, {3}}, "s");
-  ASSERT_TRUE(recover_cluster(config(), fsm, stores(), alone()));
+  ASSERT_TRUE(recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1));
   EXPECT_EQ(driver::load_hard_state(stable)->term, Term{4});
 }
 
@@ -280,7 +281,7 @@ TEST_F(Recovery, ReadsNoEntryThatTheSnapshotCovers) {
   ASSERT_TRUE(damaged.write({.entries = driver::entries_at(1, {1, 1, 1})}));
   ASSERT_TRUE(driver::save(stable, HardState{.term = {1}, .cluster = {7}}));
   store({{1}, {3}}, "s");
-  EXPECT_TRUE(recover_cluster(config(), fsm, {damaged, stable, snapshots}, alone()));
+  EXPECT_TRUE(recover_cluster_with_nonce(config(), fsm, {damaged, stable, snapshots}, alone(), 1));
 }
 
 TEST_F(Recovery, FailsIfAReadOfTheLogReturnsNoEntry) {
@@ -293,7 +294,7 @@ TEST_F(Recovery, FailsIfAReadOfTheLogReturnsNoEntry) {
   } log;
   ASSERT_TRUE(log.write({.entries = driver::entries_at(1, {1, 1, 1})}));
   const auto recover = [&] {
-    return recover_cluster(config(), fsm, {log, stable, snapshots}, alone());
+    return recover_cluster_with_nonce(config(), fsm, {log, stable, snapshots}, alone(), 1);
   };
   EXPECT_EQ(recover().error().code, Errc::log_not_found);
   store({{1}, {3}}, "s");  // the log is now only searched for the identity of the cluster
@@ -305,7 +306,7 @@ TEST_F(Recovery, TellsANewerFormatFromDamage) {
   store({{1}, {3}}, "old");
   store({{1}, {5}}, "newer");
   ASSERT_TRUE(logs.write({.restart_after = LogPosition{{1}, {5}}}));
-  EXPECT_EQ(recover_cluster(config(), fsm, stores(), alone()).error().code,
+  EXPECT_EQ(recover_cluster_with_nonce(config(), fsm, stores(), alone(), 1).error().code,
             Errc::unsupported_protocol);
 }
 

@@ -384,7 +384,8 @@ TEST_F(ABackup, ThatIsInterruptedTwiceCanBeRestoredAfterARecovery) {
   for (const auto& [name, node] : nodes)
     stop(name);
   TextFsm state;
-  ASSERT_TRUE(recover_cluster(nodes[last].config, state, nodes[last].stores(), voters(last)));
+  ASSERT_TRUE(
+      recover_cluster_with_nonce(nodes[last].config, state, nodes[last].stores(), voters(last), 1));
   start(last);
   write("x");
   ASSERT_TRUE(await(restore(last, "third")));

@@ -48,15 +48,15 @@ TEST_F(Starting, FailsUntilAnInterruptedRecoveryIsRepeated) {
     FailingStable failing{node.stable};
     failing.sets_left = sets;
     TextFsm fsm;
-    ASSERT_FALSE(
-        recover_cluster(node.config, fsm, {*node.logs, failing, *node.snapshots}, voters("a")));
+    ASSERT_FALSE(recover_cluster_with_nonce(
+        node.config, fsm, {*node.logs, failing, *node.snapshots}, voters("a"), 1));
     const auto raft =
         Raft::create(node.config, node.fsm, node.logs, node.stable, node.snapshots,
                      std::make_shared<DirectTransport>(network, new_runtime(),
                                                        DirectTransportOptions{.address = {"a"}}));
     ASSERT_FALSE(raft);
     EXPECT_EQ(raft.error().code, Errc::invalid_config);
-    ASSERT_TRUE(recover_cluster(node.config, fsm, node.stores(), voters("a")));
+    ASSERT_TRUE(recover_cluster_with_nonce(node.config, fsm, node.stores(), voters("a"), 1));
     start("a");
     EXPECT_TRUE(all_hold("xyz"));
   }

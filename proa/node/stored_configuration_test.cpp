@@ -98,7 +98,7 @@ TEST_F(Configurations, OfAPeersJsonBringAClusterBackThatLostItsMajority) {
   for (const char* name : {"a", "b"}) {
     NotingFsm fsm;
     const Node& node = nodes[name];
-    const auto done = recover_cluster(node.config, fsm, node.stores(), *remaining);
+    const auto done = recover_cluster_with_nonce(node.config, fsm, node.stores(), *remaining, 1);
     ASSERT_TRUE(done) << to_string(done.error());
     start(name);
   }

@@ -36,7 +36,7 @@ class Recovery {
 
   /// Commits everything in the log and makes `servers` the members. If they are several, each needs
   /// the same call. Can be repeated if it was interrupted. Errors: those of DataDirectory::open and
-  /// recover_cluster; busy, the data has changed since open().
+  /// recover_cluster_with_nonce; busy, the data has changed since open().
   Result<void> run(const Configuration& servers,
                    std::shared_ptr<Logger> logger = std::make_shared<NullLogger>()) const;
 

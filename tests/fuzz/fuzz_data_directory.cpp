@@ -89,7 +89,7 @@ Result<void> run(World& world, Machine& machine, Plan plan) {
   if (plan == Plan::recover_first) {
     PROA_TRY(machine.with_stores([](const Config& config, const Stores& stores) {
       TextFsm fsm;
-      return recover_cluster(config, fsm, stores, kAlone);
+      return recover_cluster_with_nonce(config, fsm, stores, kAlone, 1);
     }));
   }
   PROA_TRY(machine.start_and_lead());

@@ -22,11 +22,12 @@ class Call final : public Responses {
   /// A command that a caller waits for is new, so the state machine cannot have it.
   Result<void> skip(const Entry& entry) const {
     if (answers_.wanted.empty() || !answers_.wanted[entry.index.value - first_.value]) return {};
-    return fail(Errc::corrupt,
-                "a new command has index " + to_string(entry.index) +
-                    ", but the state machine has stored the entries up to " + to_string(done_) +
-                    ": its storage is of another or a longer log. To keep its data, call "
-                    "recover_cluster with it. Otherwise give the state machine a new storage");
+    return fail(
+        Errc::corrupt,
+        "a new command has index " + to_string(entry.index) +
+            ", but the state machine has stored the entries up to " + to_string(done_) +
+            ": its storage is of another or a longer log. To keep its data, call "
+            "recover_cluster_with_nonce with it. Otherwise give the state machine a new storage");
   }
 
   void add(const Entry& entry) {

@@ -278,7 +278,7 @@ TEST(FileSnapshotStore, RemovesSnapshotsBeyondRetainBeforeItWritesAnother) {
   EXPECT_EQ(ids_of(before), (std::vector<std::string>{"1-30-1000", "1-20-1000"}));
 }
 
-// recover_cluster stores the state again, at the same end and with another configuration.
+// A recovery stores the state again, at the same end and with another configuration.
 TEST(FileSnapshotStore, ALaterSnapshotIsNewerAlsoIfTheClockWentBack) {
   const auto files = std::make_shared<SimFileSystem>(new_disk());
   FileSnapshotStore before(files, kDirectory, options(1, 5000));

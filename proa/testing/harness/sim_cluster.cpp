@@ -376,7 +376,8 @@ bool SimCluster::run_recovery(std::size_t server, std::optional<RecoveryCrash> c
   const Stores stores{
       .logs = *process->logs, .stable = *process->stable, .snapshots = *process->snapshots};
   CheckedFsm fsm{process->fsm, invariants_, server};
-  const auto done = recover_cluster(config, fsm, stores, {.servers = {servers_[server]}});
+  const auto done =
+      recover_cluster_with_nonce(config, fsm, stores, {.servers = {servers_[server]}}, 1);
   const bool interrupted = process->runtime->ended();
   if (!done && !interrupted) invariants_->violated("recovery failed: " + to_string(done.error()));
   if (interrupted) {

@@ -182,7 +182,7 @@ class SimCluster {
   void replace(std::size_t server, bool keeps_address = false);
   /// Empties the disk of a server that is down and was removed from the cluster. It keeps its id.
   void wipe(std::size_t server);
-  /// Forced recovery with recover_cluster, when all servers are down: `server` becomes the only
+  /// Forced recovery, when all servers are down: `server` becomes the only
   /// member of the cluster, and the others are replaced. Starts no server. `crash` interrupts the
   /// recovery, which is then repeated.
   void recover(std::size_t server, std::optional<RecoveryCrash> crash = {});
