@@ -58,9 +58,6 @@ struct LongWorkChanged {
   friend bool operator==(const LongWorkChanged&, const LongWorkChanged&) = default;
 };
 
-using Event = std::variant<RoleChanged, LeaderChanged, ConfigurationChanged, PeerLostLog,
-                           PeerMisbehaved, NodeDied>;
-
 /// Every kind of event. Later versions add kinds, so a visitor needs a general case.
 using AnyEvent = std::variant<RoleChanged, LeaderChanged, ConfigurationChanged, PeerLostLog,
                               PeerMisbehaved, NodeDied, HeartbeatFailed, HeartbeatResumed,

@@ -23,7 +23,7 @@ void serve_published(CallPort& port, std::string text) {
 }
 
 void LeaderText::start() {
-  events_ = parts_.publisher->observe([weak = weak_from_this()](const Event& event) {
+  events_ = parts_.publisher->observe_all([weak = weak_from_this()](const AnyEvent& event) {
     const auto self = weak.lock();
     if (self == nullptr) return;
     if (const auto* changed = std::get_if<LeaderChanged>(&event)) self->follow(changed->leader);

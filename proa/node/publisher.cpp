@@ -208,25 +208,6 @@ Status Publisher::status() const {
   return status;
 }
 
-std::uint64_t Publisher::add(const Observer& observer) {
-  return observers_.with([&](Observers& observers) {
-    observers.by_number.emplace(++observers.last_number, observer);
-    return observers.last_number;
-  });
-}
-
-/// These observers get the kinds of events that Event had from the beginning.
-Subscription Publisher::observe(Fn<void(const Event&)> callback) {
-  auto filter = [callback = std::move(callback)](const AnyEvent& any) mutable {
-    std::visit(
-        [&]<class E>(const E& event) {
-          if constexpr (std::is_constructible_v<Event, const E&>) callback(Event{event});
-        },
-        any);
-  };
-  return {weak_from_this(), add(std::make_shared<Fn<void(const AnyEvent&)>>(std::move(filter)))};
-}
-
 /// Until the observer has heard of the present state, which is known on the loop, it hears nothing.
 Subscription Publisher::observe_all(Fn<void(const AnyEvent&)> callback) {
   auto observer = std::make_shared<Fn<void(const AnyEvent&)>>(std::move(callback));
@@ -252,6 +233,8 @@ void Publisher::introduce(std::uint64_t number, const Observer& observer) {
   tell(number, LeaderChanged{.leader = now.leader, .term = now.term});
   tell(number, ConfigurationChanged{.configuration = now.latest_configuration});
   if (now.long_work) tell(number, LongWorkChanged{now.long_work});
+  const std::optional<Result<Error>> why = end_.with([](const End& end) { return end.why; });
+  if (why && *why) tell(number, NodeDied{**why});
 }
 
 /// Destroys the callback without the lock, because it may own another subscription.

@@ -17,6 +17,10 @@ struct CountedLines final : Logger {
 
 struct Publishing : ::testing::Test {
   ~Publishing() override { runtime->kill(); }
+  void settle() {
+    while (scheduler.run_next()) {
+    }
+  }
   void follow(const char* leader, Term term) {
     core::View view;
     view.term = term;
@@ -41,8 +45,7 @@ TEST_F(Publishing, LogsTheSameElectionOrIncidentOnceAMinute) {
       publisher->on_incident({.detail = "the same"});
     });
   }
-  while (scheduler.run_next()) {
-  }
+  settle();
   EXPECT_EQ(lines->count, 4);
   EXPECT_GE(events, 180);
   publisher->on_event(ElectionStarted{.term = {3}});
@@ -55,8 +58,14 @@ TEST_F(Publishing, LogsTheSameElectionOrIncidentOnceAMinute) {
 TEST_F(Publishing, SkipsAnObserverWhoseSubscriptionAnEarlierOneHasEnded) {
   int calls = 0;
   Subscription second;
-  const Subscription first = publisher->observe([&](const Event&) { second = {}; });
-  second = publisher->observe([&](const Event&) { ++calls; });
+  bool ends = false;
+  const Subscription first = publisher->observe_all([&](const AnyEvent&) {
+    if (ends) second = {};
+  });
+  second = publisher->observe_all([&](const AnyEvent&) { ++calls; });
+  settle();
+  calls = 0;
+  ends = true;
   follow("a", {1});
   EXPECT_EQ(calls, 0);
 }
@@ -68,16 +77,27 @@ TEST_F(Publishing, TellsThePresentStateOnlyUntilTheSubscriptionEnds) {
     ++calls;
     subscription = {};
   });
-  while (scheduler.run_next()) {
-  }
+  settle();
   EXPECT_EQ(calls, 1);
+}
+
+TEST_F(Publishing, TellsANewObserverOnceThatTheNodeHasDied) {
+  int deaths = 0;
+  const Subscription subscription = publisher->observe_all(
+      [&](const AnyEvent& event) { deaths += std::holds_alternative<NodeDied>(event) ? 1 : 0; });
+  publisher->on_failure({.detail = "a bad sector"});
+  settle();
+  EXPECT_EQ(deaths, 1);
 }
 
 // It may be a new process, which publishes another text.
 TEST_F(Publishing, TellsOfALeaderThatIsElectedAgain) {
   std::vector<Term> terms;
-  const Subscription subscription = publisher->observe(
-      [&](const Event& event) { terms.push_back(std::get<LeaderChanged>(event).term); });
+  const Subscription subscription = publisher->observe_all([&](const AnyEvent& event) {
+    if (const auto* changed = std::get_if<LeaderChanged>(&event)) terms.push_back(changed->term);
+  });
+  settle();
+  terms.clear();
   follow("a", {1});
   publisher->set_leader_published({"a"}, "port 1");
   follow("a", {1});
@@ -89,8 +109,10 @@ TEST_F(Publishing, TellsOfALeaderThatIsElectedAgain) {
 
 TEST_F(Publishing, EndsASubscriptionThatAnObserverOwns) {
   int calls = 0;
-  Subscription outer = publisher->observe(
-      [inner = publisher->observe([&](const Event&) { ++calls; })](const Event&) {});
+  Subscription outer = publisher->observe_all(
+      [inner = publisher->observe_all([&](const AnyEvent&) { ++calls; })](const AnyEvent&) {});
+  settle();
+  calls = 0;
   outer = {};
   follow("a", {1});
   EXPECT_EQ(calls, 0);

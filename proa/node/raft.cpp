@@ -256,10 +256,6 @@ ReloadableConfig Raft::reloadable_config() const { return inner_->reloadable.cop
 
 Status Raft::status() const { return inner_->publisher->status(); }
 
-Subscription Raft::observe(Fn<void(const Event&)> callback) {
-  return inner_->publisher->observe(std::move(callback));
-}
-
 Subscription Raft::observe_all(Fn<void(const AnyEvent&)> callback) {
   return inner_->publisher->observe_all(std::move(callback));
 }

@@ -167,10 +167,9 @@ class Raft {
 
   /// A copy of the last turn, made before its futures complete. Never waits for the loop.
   Status status() const;
-  /// Calls `callback` on the loop. It must return quickly.
-  [[nodiscard]] Subscription observe(Fn<void(const Event&)> callback);
-  /// As observe, for every kind of event. The first three events are the present role, leader and
-  /// configuration.
+  /// Calls `callback` on the loop for each event. It must return quickly. The first three events
+  /// are the present role, leader and configuration; NodeDied follows if the node has stopped by
+  /// itself.
   [[nodiscard]] Subscription observe_all(Fn<void(const AnyEvent&)> callback);
 
   /// Leaves the cluster. A leader first tries to transfer its leadership, for at most three

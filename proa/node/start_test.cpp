@@ -184,7 +184,7 @@ TEST_F(Observing, TellsOfAServerThatBreaksTheProtocol) {
   const std::string leader = wait_for_leader();
   const std::string follower = other_than(leader);
   std::vector<PeerMisbehaved> seen;
-  const Subscription subscription = nodes[follower].raft->observe([&](const Event& event) {
+  const Subscription subscription = nodes[follower].raft->observe_all([&](const AnyEvent& event) {
     if (const auto* told = std::get_if<PeerMisbehaved>(&event)) seen.push_back(*told);
   });
 

@@ -111,15 +111,15 @@ TEST_P(NodeSays, ThatAServerOutsideOfTheClusterKnowsNoLeader) {
 
 TEST_P(NodeSays, WhatHappensToWhoObservesUntilTheSubscriptionEnds) {
   found({.servers = 4, .founders = 3});
-  std::vector<Event> seen;
+  std::vector<AnyEvent> seen;
   std::optional<Subscription> subscription =
-      raft(0).observe([&](const Event& event) { seen.push_back(event); });
+      raft(0).observe_all([&](const AnyEvent& event) { seen.push_back(event); });
   const std::size_t leader = wait_for_leader();
   ASSERT_TRUE(await(raft(leader).add_nonvoter(server(3), {})));
   ASSERT_TRUE(run_until([&] { return is_member(status(0), server(3)); }));
   bool saw_leader = false;
   bool saw_configuration = false;
-  for (const Event& event : seen) {
+  for (const AnyEvent& event : seen) {
     const auto* changed = std::get_if<LeaderChanged>(&event);
     saw_leader |= changed != nullptr && changed->leader && changed->leader->id == server(leader).id;
     const auto* now = std::get_if<ConfigurationChanged>(&event);
@@ -196,19 +196,20 @@ TEST_P(NodeSays, WhichFollowerIsSilentAndWhenItAnswersAgain) {
   EXPECT_EQ(only<HeartbeatFailed>(seen).size(), 1U);
 }
 
-TEST_P(NodeSays, EachRoleToAnObserverOfTheFirstKindsOfEvents) {
+TEST_P(NodeSays, EachRoleToAnObserver) {
   found({});
-  std::vector<Event> seen;
+  std::vector<AnyEvent> seen;
   const std::size_t leader = wait_for_leader();
   const Subscription subscription =
-      raft(leader).observe([&](const Event& event) { seen.push_back(event); });
+      raft(leader).observe_all([&](const AnyEvent& event) { seen.push_back(event); });
+  ASSERT_TRUE(run_until([&] { return !seen.empty(); }));
   ASSERT_TRUE(await(raft(leader).leadership_transfer()));
   ASSERT_TRUE(await(raft(leader).shutdown()));
   std::vector<Role> roles;
-  for (const Event& event : seen) {
+  for (const AnyEvent& event : seen) {
     if (const auto* changed = std::get_if<RoleChanged>(&event)) roles.push_back(changed->role);
   }
-  EXPECT_EQ(roles, (std::vector{Role::follower, Role::shutdown}));
+  EXPECT_EQ(roles, (std::vector{Role::leader, Role::follower, Role::shutdown}));
 }
 
 TEST_P(NodeSays, ThatItHasStoppedAndThatNothingWasWrong) {

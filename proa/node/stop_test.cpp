@@ -18,14 +18,15 @@ TEST_P(StoppingWithBusyLanes, ALeaderSaysAtOnceThatItLeadsNoMore) {
   const std::size_t leader = wait_for_leader();
   add(leader, 1);
   std::vector<Role> roles;
-  const Subscription subscription = raft(leader).observe([&](const Event& event) {
+  const Subscription subscription = raft(leader).observe_all([&](const AnyEvent& event) {
     if (const auto* changed = std::get_if<RoleChanged>(&event)) roles.push_back(changed->role);
   });
+  ASSERT_TRUE(run_until([&] { return !roles.empty(); }));
   cluster->set_lane_slow(leader, Lane::snapshot, 24h);
   const auto shutdown = watch(raft(leader).shutdown());
   run_for(10s);
   ASSERT_FALSE(shutdown->has_value());
-  EXPECT_EQ(roles, std::vector{Role::follower});
+  EXPECT_EQ(roles, (std::vector{Role::leader, Role::follower}));
   EXPECT_EQ(status(leader).role, Role::follower);
   EXPECT_EQ(status(leader).leader, std::nullopt);
 }
@@ -66,7 +67,7 @@ struct Stopping : MemoryServers {};
 TEST_F(Stopping, IsToldOnce) {
   found("a");
   int told = 0;
-  const Subscription subscription = nodes["a"].raft->observe([&](const Event& event) {
+  const Subscription subscription = nodes["a"].raft->observe_all([&](const AnyEvent& event) {
     const auto* changed = std::get_if<RoleChanged>(&event);
     if (changed != nullptr && changed->role == Role::shutdown) ++told;
   });

@@ -346,10 +346,9 @@ void ServerProcess::follow_configuration() {
   on_loop(*runtime_, [this] {
     was_member_ = data_->identity().bootstrap == BootstrapState::done;
     if (was_member_) unchecked_list_ = settings_.cluster;
-    events_ = raft_->observe([this](const Event& event) {
+    events_ = raft_->observe_all([this](const AnyEvent& event) {
       if (std::holds_alternative<ConfigurationChanged>(event)) on_configuration();
     });
-    on_configuration();
   });
 }
 

@@ -42,7 +42,7 @@ RaftReplica::~RaftReplica() {
 
 void RaftReplica::start() {
   const auto weak = weak_from_this();
-  events_ = raft().observe([weak](const Event&) {
+  events_ = raft().observe_all([weak](const AnyEvent&) {
     if (const auto self = weak.lock()) self->on_raft_event();
   });
   read_indexes_ =

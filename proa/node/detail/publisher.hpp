@@ -33,7 +33,6 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
   void set_leader_published(const ServerId& leader, const std::string& text);
 
   Status status() const;  ///< with the ages of this moment
-  Subscription observe(Fn<void(const Event&)> callback);
   Subscription observe_all(Fn<void(const AnyEvent&)> callback);
   void forget(std::uint64_t observer);
   Future<Error> stopped();
@@ -59,7 +58,6 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
     std::string text = {};
     Instant at = {};
   };
-  std::uint64_t add(const Observer& observer);
   void introduce(std::uint64_t number, const Observer& observer);
   void publish(const AnyEvent& event);
   void tell(std::uint64_t number, const AnyEvent& event);

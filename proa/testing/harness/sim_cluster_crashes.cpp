@@ -63,7 +63,7 @@ void SimCluster::cancel_crash(std::size_t server) {
 }
 
 void SimCluster::watch_for_stop(std::size_t server, Process& process) {
-  process.events = process.raft->observe([this, server](const Event& event) {
+  process.events = process.raft->observe_all([this, server](const AnyEvent& event) {
     if (std::holds_alternative<PeerLostLog>(event)) {
       invariants_->coverage().happened(Sometimes::peer_lost_log);
     }
