@@ -43,8 +43,8 @@ struct Error {
   Errc code = Errc::io_error;
   Outcome outcome = Outcome::unknown;  ///< not_executed only if that is certain
   std::optional<Server> leader = {};   ///< the leader, to send the request to
-  std::string detail = {};             ///< the operation, the place, the reason, a hint
   std::string leader_published = {};   ///< Config::published of `leader`; empty: not known
+  std::string detail = {};             ///< the operation, the place, the reason, a hint
   friend bool operator==(const Error&, const Error&) = default;
 };
 

@@ -220,7 +220,7 @@ void Driver::end_turn() {
   if (!running()) return;
   callers_.on_turn_end(view_);
   listener_->on_turn_end();
-  const std::optional<LongWork> receiving = installer_.long_work();
+  const std::optional<WorkProgress> receiving = installer_.long_work();
   listener_->on_long_work(receiving ? receiving : applier_.long_work());
   measure_turn();
   if (parts_.probe != nullptr && ++turns_ % kTurnsPerReport == 0) {

@@ -52,8 +52,8 @@ class Listener {
   virtual ~Listener() = default;
   /// Before the futures of a turn complete, so that their callers see this state.
   virtual void on_state(const core::View& view, LogIndex applied) = 0;
-  virtual void on_turn_end() {}                                          ///< after those futures
-  virtual void on_long_work(const std::optional<LongWork>& /*work*/) {}  ///< after each turn
+  virtual void on_turn_end() {}  ///< after those futures
+  virtual void on_long_work(const std::optional<WorkProgress>& /*work*/) {}  ///< after each turn
   virtual void on_incident(const core::Incident& incident) = 0;
   virtual void on_event(const ProtocolEvent& event) = 0;
   virtual void on_failure(const Error& why) = 0;  ///< the node stops by itself

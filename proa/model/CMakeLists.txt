@@ -1,7 +1,7 @@
 proa_library(model
   LAYER   1
   DEPS    base
-  SOURCES config.cpp configuration.cpp entry.cpp long_work.cpp protocol_events.cpp
+  SOURCES config.cpp configuration.cpp entry.cpp protocol_events.cpp work_progress.cpp
   TESTS   model_test.cpp)
 
 # The tests of Proa run with the defaults of a release build.

@@ -54,7 +54,7 @@ struct NodeDied {
 
 /// Comes once a second while work lasts longer than a second, and when it has ended.
 struct LongWorkChanged {
-  std::optional<LongWork> work = {};  ///< nothing: it has ended
+  std::optional<WorkProgress> work = {};  ///< nothing: it has ended
   friend bool operator==(const LongWorkChanged&, const LongWorkChanged&) = default;
 };
 

@@ -120,7 +120,7 @@ void Publisher::on_turn_end() {
   }
 }
 
-void Publisher::on_long_work(const std::optional<LongWork>& work) {
+void Publisher::on_long_work(const std::optional<WorkProgress>& work) {
   if (work) {
     const Instant now = runtime_->now();
     work_due_ = std::min(work_due_, now + kWorkReportEvery);

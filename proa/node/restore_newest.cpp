@@ -22,7 +22,7 @@ constexpr std::uint64_t kEntriesPerLineMin = 10'000;
 /// Logs the first report, and one for each further tenth of the work that is at least `step_min`.
 driver::OnProgress progress_lines(Logger& logger, std::uint64_t step_min) {
   return [&logger, step_min, step = std::uint64_t{0},
-          due = std::uint64_t{0}](const LongWork& work) mutable {
+          due = std::uint64_t{0}](const WorkProgress& work) mutable {
     if (work.done < due) return;
     if (step == 0) step = std::max((work.total - work.done) / 10, step_min);
     due = work.done + step;
@@ -105,7 +105,7 @@ Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, const Conf
                     driver::Probe* probe) {
   driver::OnProgress on_progress = progress_lines(*config.logger, kEntriesPerLineMin);
   while (!range.empty()) {
-    on_progress({.kind = LongWork::Kind::apply_log,
+    on_progress({.kind = WorkProgress::Kind::apply_log,
                  .done = previous(range.first).value,
                  .total = range.last.value});
     const LogIndex last = std::min(range.last, previous(range.first) + config.apply_entries_max);

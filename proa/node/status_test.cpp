@@ -269,7 +269,7 @@ TEST_P(NodeSays, HowFarASlowStateMachineHasAppliedTheLog) {
   const auto reports = only<LongWorkChanged>(seen);
   ASSERT_GE(reports.size(), 3U);
   ASSERT_TRUE(reports[0].work && reports[1].work);
-  EXPECT_EQ(reports[0].work->kind, LongWork::Kind::apply_log);
+  EXPECT_EQ(reports[0].work->kind, WorkProgress::Kind::apply_log);
   EXPECT_LT(reports[0].work->done, reports[1].work->done);
   EXPECT_EQ(reports[1].work->total, status(0).commit_index.value);
   EXPECT_FALSE(reports.back().work);
@@ -286,11 +286,12 @@ TEST_P(NodeSays, ThatItReceivesAndRestoresASnapshot) {
   cluster->set_lane_slow(1, Lane::fsm, 60s);
   ASSERT_TRUE(await(raft(0).add_nonvoter(server(1), {})));
   ASSERT_TRUE(run_until([&] { return status(1).long_work.has_value(); }));
-  EXPECT_EQ(status(1).long_work->kind, LongWork::Kind::receive_snapshot);
+  EXPECT_EQ(status(1).long_work->kind, WorkProgress::Kind::receive_snapshot);
   EXPECT_EQ(status(1).long_work->total, 40U);
   EXPECT_TRUE(status(0).peers.at(0).needs_snapshot);
   EXPECT_TRUE(run_until([&] {
-    return status(1).long_work.value_or(LongWork{}).kind == LongWork::Kind::restore_snapshot;
+    return status(1).long_work.value_or(WorkProgress{}).kind ==
+           WorkProgress::Kind::restore_snapshot;
   }));
   EXPECT_TRUE(run_until([&] { return !status(1).long_work; }, 200s));
 }

@@ -18,6 +18,9 @@ namespace proa {
 /// Options of open().
 struct OpenOptions {
   std::string directory = {};  ///< for the server's data; created if it is missing
+  std::uint64_t log_segment_bytes = std::uint64_t{64} << 20;  ///< see WalOptions::segment_bytes
+  std::size_t snapshots_retained = 2;                         ///< at least 1
+
   /// The servers that bootstrap the cluster, the same list on each. After that it only provides
   /// this server's address: Raft::add_voter, add_nonvoter and remove_server change the
   /// configuration.
@@ -26,17 +29,17 @@ struct OpenOptions {
   /// only provides this server's address. Set it on founders too after their first start: one that
   /// bootstraps again after a loss of its data may vote twice, and commands can be lost.
   bool joins = false;
+
   /// local_id names this server's entry in `cluster`. One logger is enough: `runtime` and `net` use
   /// that of `config`, and the other way round.
   Config config = {};
   RuntimeOptions runtime = {};
-  std::optional<TlsOptions> tls = {};  ///< nothing: connections with other servers are plain TCP
+
   /// Where to listen, `host:port`, if the address in `cluster` belongs to a proxy or a container.
   /// Empty: at the address in `cluster`.
   std::string bind = {};
-  NetOptions net = {};  ///< sizes and time limits of connections; local_id is filled in
-  std::uint64_t log_segment_bytes = std::uint64_t{64} << 20;  ///< see WalOptions::segment_bytes
-  std::size_t snapshots_retained = 2;                         ///< at least 1
+  std::optional<TlsOptions> tls = {};  ///< nothing: connections with other servers are plain TCP
+  NetOptions net = {};            ///< sizes and time limits of connections; local_id is filled in
   WrapStreams wrap_streams = {};  ///< puts a stream layer of your own between Raft and TCP or TLS
 };
 

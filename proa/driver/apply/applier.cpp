@@ -86,14 +86,14 @@ void Applier::restore(std::shared_ptr<SnapshotStore> snapshots, const StoredSnap
   auto result = std::make_shared<Result<void>>();
   const LogIndex before = in_doubt_up_to_;
   if (snapshot.is_in_doubt) in_doubt_up_to_ = snapshot.last;
-  restoring_ =
-      std::make_shared<Guarded<LongWork>>(LongWork{.kind = LongWork::Kind::restore_snapshot});
+  restoring_ = std::make_shared<Guarded<WorkProgress>>(
+      WorkProgress{.kind = WorkProgress::Kind::restore_snapshot});
   between_calls({.on_lane =
                      [id = snapshot.id, result, work = restoring_, fsm = parts_->fsm,
                       snapshots = std::move(snapshots)](LogIndex applied) {
-                       *result =
-                           restore_or_keep(*fsm, *snapshots, id, applied, [&](const LongWork& now) {
-                             work->with([&](LongWork& shown) { shown = now; });
+                       *result = restore_or_keep(
+                           *fsm, *snapshots, id, applied, [&](const WorkProgress& now) {
+                             work->with([&](WorkProgress& shown) { shown = now; });
                            });
                      },
                  .done =
@@ -110,10 +110,11 @@ void Applier::restore(std::shared_ptr<SnapshotStore> snapshots, const StoredSnap
                      }});
 }
 
-std::optional<LongWork> Applier::long_work() const {
+std::optional<WorkProgress> Applier::long_work() const {
   if (restoring_ != nullptr) return restoring_->copy();
   if (until_ <= applied_ + parts_->entries_max) return std::nullopt;
-  return LongWork{.kind = LongWork::Kind::apply_log, .done = applied_.value, .total = until_.value};
+  return WorkProgress{
+      .kind = WorkProgress::Kind::apply_log, .done = applied_.value, .total = until_.value};
 }
 
 void Applier::start_next(LogIndex most) {

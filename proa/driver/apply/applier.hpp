@@ -14,7 +14,7 @@
 #include "proa/driver/turn/probe.hpp"
 #include "proa/driver/turn/round_sizes.hpp"
 #include "proa/driver/turn/turn.hpp"
-#include "proa/model/long_work.hpp"
+#include "proa/model/work_progress.hpp"
 #include "proa/port/fsm.hpp"
 #include "proa/port/log_store.hpp"
 #include "proa/port/snapshot_store.hpp"
@@ -87,7 +87,7 @@ class Applier {
   /// The last command or configuration applied, or the end of a snapshot restored after it.
   LogIndex last_change() const { return last_change_; }
   /// A restore, or more committed entries than one call of Fsm::apply takes.
-  std::optional<LongWork> long_work() const;
+  std::optional<WorkProgress> long_work() const;
 
  private:
   struct Job;
@@ -105,7 +105,7 @@ class Applier {
   LogIndex until_ = {};
   LogIndex in_doubt_up_to_ = {};
   std::deque<FsmTask> fsm_tasks_;
-  std::shared_ptr<Guarded<LongWork>> restoring_;  ///< nullptr: no restore
+  std::shared_ptr<Guarded<WorkProgress>> restoring_;  ///< nullptr: no restore
   Duration work_time_ = {};
   bool busy_ = false;
   bool paused_ = false;

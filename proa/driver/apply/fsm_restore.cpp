@@ -72,7 +72,7 @@ class CountedSource final : public ByteSource {
   CountedSource(const OpenSnapshot& snapshot, OnProgress on_progress)
       : inner_(*snapshot.state),
         on_progress_(std::move(on_progress)),
-        work_{.kind = LongWork::Kind::restore_snapshot, .total = snapshot.meta.size} {
+        work_{.kind = WorkProgress::Kind::restore_snapshot, .total = snapshot.meta.size} {
     count(0);
   }
   Result<std::size_t> read(std::span<std::byte> buffer) override {
@@ -101,7 +101,7 @@ class CountedSource final : public ByteSource {
 
   ByteSource& inner_;
   OnProgress on_progress_;
-  LongWork work_;
+  WorkProgress work_;
   Result<void> result_;
 };
 
@@ -140,7 +140,7 @@ Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std
     return fail(std::move(snapshot).error());
   }
   if (on_progress)
-    on_progress({.kind = LongWork::Kind::restore_snapshot, .total = snapshot->meta.size});
+    on_progress({.kind = WorkProgress::Kind::restore_snapshot, .total = snapshot->meta.size});
   const LogIndex last = std::max(applied, fsm.durable_index());
   Result<StateBefore> before = state_of(fsm);
   auto [restored, has_changed_nothing] = try_restore(fsm, *snapshot, std::move(on_progress));

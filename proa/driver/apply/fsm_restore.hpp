@@ -3,13 +3,13 @@
 #include "proa/base/fn.hpp"
 #include "proa/base/metrics.hpp"
 #include "proa/base/result.hpp"
-#include "proa/model/long_work.hpp"
+#include "proa/model/work_progress.hpp"
 #include "proa/port/fsm.hpp"
 #include "proa/port/snapshot_store.hpp"
 
 namespace proa::driver {
 
-using OnProgress = Fn<void(const LongWork&)>;
+using OnProgress = Fn<void(const WorkProgress&)>;
 
 /// Opens a snapshot for restore(), with a late check if the state machine allows that.
 Result<OpenSnapshot> open_for(const Fsm& fsm, const SnapshotStore& snapshots,

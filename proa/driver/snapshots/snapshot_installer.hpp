@@ -31,7 +31,7 @@ class SnapshotInstaller {
 
   void start(core::RequestId id, const IncomingSnapshot& incoming);
   bool busy() const { return install_.has_value(); }
-  std::optional<LongWork> long_work() const {
+  std::optional<WorkProgress> long_work() const {
     if (!install_ || install_->receiver == nullptr) return std::nullopt;
     return install_->receiver->progress();
   }

@@ -144,8 +144,8 @@ bool SnapshotReceiver::may_have_stored(const Error& error) const {
   return storing_->has_tried_close() && error.outcome != Outcome::not_executed;
 }
 
-LongWork SnapshotReceiver::progress() const {
-  return {.kind = LongWork::Kind::receive_snapshot,
+WorkProgress SnapshotReceiver::progress() const {
+  return {.kind = WorkProgress::Kind::receive_snapshot,
           .done = storing_->received(),
           .total = incoming_.request.snapshot.size};
 }

@@ -7,8 +7,8 @@
 #include "proa/base/metrics.hpp"
 #include "proa/driver/turn/deadline_timer.hpp"
 #include "proa/driver/turn/lane_task.hpp"
-#include "proa/model/long_work.hpp"
 #include "proa/model/messages.hpp"
+#include "proa/model/work_progress.hpp"
 #include "proa/port/byte_pipe.hpp"
 #include "proa/port/log_store.hpp"
 #include "proa/port/snapshot_store.hpp"
@@ -54,7 +54,7 @@ class SnapshotReceiver {
   /// Only after `stored` was called with this error: whether the next start may find the snapshot.
   bool may_have_stored(const Error& error) const;
   void stop(Error why);  ///< `stored` is still called
-  LongWork progress() const;
+  WorkProgress progress() const;
 
  private:
   class Storing;

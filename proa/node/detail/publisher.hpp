@@ -24,7 +24,7 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
 
   void on_state(const core::View& view, LogIndex applied) override;
   void on_turn_end() override;
-  void on_long_work(const std::optional<LongWork>& work) override;
+  void on_long_work(const std::optional<WorkProgress>& work) override;
   void on_incident(const core::Incident& incident) override;
   void on_event(const ProtocolEvent& event) override;
   void on_failure(const Error& why) override;

@@ -73,8 +73,8 @@ TEST(CallCodec, ReadsAnErrorAsWrittenWithItsLeader) {
   const Error error{.code = Errc::not_leader,
                     .outcome = Outcome::not_executed,
                     .leader = Server{.id = {"b"}, .address = {"10.0.0.2:7401"}},
-                    .detail = "ask b",
-                    .leader_published = "http://b"};
+                    .leader_published = "http://b",
+                    .detail = "ask b"};
   CallWriter writer;
   encode(error, writer);
   const SharedBytes bytes = writer.take();

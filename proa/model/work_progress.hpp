@@ -6,7 +6,7 @@
 namespace proa {
 
 /// How far a server is with work that may take minutes.
-struct LongWork {
+struct WorkProgress {
   enum class Kind : std::uint8_t {
     receive_snapshot,  ///< counts bytes
     restore_snapshot,  ///< counts the bytes that the state machine has read
@@ -15,9 +15,9 @@ struct LongWork {
   Kind kind = {};
   std::uint64_t done = 0;
   std::uint64_t total = 0;
-  friend bool operator==(const LongWork&, const LongWork&) = default;
+  friend bool operator==(const WorkProgress&, const WorkProgress&) = default;
 };
 
-std::string to_string(const LongWork& work);  ///< `restores a snapshot: 10 of 30 bytes`
+std::string to_string(const WorkProgress& work);  ///< `restores a snapshot: 10 of 30 bytes`
 
 }  // namespace proa
