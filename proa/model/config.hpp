@@ -49,7 +49,7 @@ struct Config : ReloadableConfig {
   /// then vote twice in a term; see docs/compatibility.md before turning it on.
   bool vote_before_configuration = false;
   /// A server that starts as the only member of its cluster, at its listed address, begins its
-  /// election at once. It may then lead before an observer is added, so read Raft::status too.
+  /// election at once.
   bool lead_at_once_if_alone = false;
 
   /// At least 1 ms. An idle follower gets AppendEntries after one to two times this time. They

@@ -17,11 +17,11 @@ class SnapshotSink {
  public:
   virtual ~SnapshotSink() = default;  ///< cancels, unless closed or cancelled
   virtual Result<void> write(ByteView bytes) = 0;
-  /// Makes the snapshot durable and adds it to the list. A second close or cancel
+  /// Makes the snapshot durable and adds it to the list. A second close or cancel does nothing and
   /// succeeds. After an error with Outcome::not_executed the snapshot is gone for good; after any
   /// other error it may appear at the next start.
   virtual Result<void> close() = 0;
-  /// Asks, right before the first close, to leave the removal of old snapshots to a second close.
+  /// Asks, before the first close, to let a second close remove old snapshots, which may be slow.
   /// False: the sink cannot. After true a server opens the snapshot while the sink lives, and
   /// closes again after a restore that succeeds. After a refusal or a stop, any thread may destroy
   /// the sink.
