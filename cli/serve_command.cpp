@@ -15,7 +15,7 @@
 #include "cli/service_manager.hpp"
 #include "cli/terminal/output.hpp"
 #include "proa/model/damage_advice.hpp"
-#include "proa/runtime/spdlog_logger.hpp"
+#include "proa/runtime/file_logger.hpp"
 #include "server/process/nearest_word.hpp"
 #include "server/process/server_process.hpp"
 

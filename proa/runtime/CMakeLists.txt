@@ -12,7 +12,7 @@ proa_library(runtime
   DEPS    base model port store transport node
   SOURCES disk_storage.cpp open.cpp tcp_transport.cpp
           files/direct_writer.cpp files/huge_pages.cpp files/posix_file.cpp files/posix_file_system.cpp
-          logging/queued_logger.cpp logging/spdlog_logger.cpp
+          logging/file_logger.cpp logging/queued_logger.cpp
           loop/asio_runtime.cpp loop/embedded_runtime.cpp loop/host_resolver.cpp loop/lane_pool.cpp
           loop/loop_runtime.cpp loop/loop_takeover.cpp loop/socket_events.cpp loop/timer_heap.cpp
           loop/turn.cpp loop/watchdog.cpp
@@ -23,7 +23,7 @@ proa_library(runtime
   TESTS   blocked_server_test.cpp open_test.cpp three_servers_test.cpp
           files/foreign_snapshot_files_test.cpp files/huge_pages_test.cpp files/posix_file_system_test.cpp
           files/removed_files_test.cpp
-          logging/queued_logger_test.cpp logging/spdlog_logger_test.cpp
+          logging/file_logger_test.cpp logging/queued_logger_test.cpp
           loop/asio_runtime_test.cpp loop/async_get_test.cpp loop/byte_pipe_threads_test.cpp
           loop/lane_pool_test.cpp loop/loop_takeover_test.cpp loop/post_queue_test.cpp
           loop/socket_events_test.cpp loop/timer_heap_test.cpp loop/turn_test.cpp loop/watchdog_test.cpp
@@ -32,7 +32,7 @@ proa_library(runtime
           tcp/streams_test.cpp tcp/tcp_test.cpp
           tls/tls_files_test.cpp tls/tls_stream_test.cpp tls/tls_test.cpp
   TEST_DEPS wire
-  LINK    Threads::Threads Boost::headers CLI11::CLI11 ${openssl} spdlog::spdlog)
+  LINK    Threads::Threads Boost::headers CLI11::CLI11 ${openssl})
 
 # All that a program needs that embeds Proa: what proa/raft.hpp and proa/asio.hpp declare.
 add_library(proa::proa ALIAS proa_runtime)

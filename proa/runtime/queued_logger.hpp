@@ -10,7 +10,7 @@
 namespace proa {
 
 /// Passes lines on to another logger, on a thread of its own. So a logger that blocks, because no
-/// program reads its pipe, does not stop the server. make_logger has such a thread already.
+/// program reads its pipe, does not stop the server. make_logger has a QueuedLogger already.
 ///
 /// Beyond `lines_max` waiting lines the oldest are dropped; a line tells how many. The destructor
 /// returns once all lines are passed on and the other logger is released, or if that one blocks for

@@ -10,7 +10,7 @@
 #include "proa/node/raft.hpp"
 #include "proa/runtime/asio_runtime.hpp"
 #include "proa/runtime/disk_storage.hpp"
-#include "proa/runtime/spdlog_logger.hpp"
+#include "proa/runtime/file_logger.hpp"
 #include "proa/runtime/tcp.hpp"
 #include "proa/transport/call_server.hpp"
 #include "proa/transport/net_transport.hpp"

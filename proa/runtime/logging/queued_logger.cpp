@@ -8,23 +8,24 @@
 #include <utility>
 
 #include "proa/runtime/os/os_thread.hpp"
+#include "proa/runtime/os/system_error.hpp"
 
 namespace proa {
 namespace {
 
 constexpr std::chrono::seconds kSilenceMax{1};  // of a logger that is waited for
 
-struct Line {
-  LogLevel level = LogLevel::info;
-  std::string text = {};
-  bool is_urgent = false;  ///< for Logger::log_now
-};
-
 }  // namespace
 
 /// Shared with the thread, which may outlive the QueuedLogger.
 class QueuedLogger::Queue {
  public:
+  struct Line {
+    LogLevel level = LogLevel::info;
+    std::string text = {};
+    bool is_urgent = false;  ///< for Logger::log_now
+  };
+
   Queue(std::shared_ptr<Logger> to, std::size_t lines_max)
       : to_(std::move(to)), lines_max_(lines_max) {}
 
@@ -119,9 +120,8 @@ Result<std::shared_ptr<QueuedLogger>> QueuedLogger::create(std::shared_ptr<Logge
     return fail(Errc::invalid_config, "QueuedLogger: lines_max is 0; give at least 1");
   }
   auto queue = std::make_shared<Queue>(std::move(to), lines_max);
-  if (!detail::OsThread::start_detached("proa-logger", [queue] { queue->run(); })) {
-    return fail(Errc::io_error, "no thread for QueuedLogger: the system has none left");
-  }
+  if (!detail::OsThread::start_detached("proa-logger", [queue] { queue->run(); }))
+    return detail::no_thread_left();
   return std::shared_ptr<QueuedLogger>{new QueuedLogger{std::move(queue)}};
 }
 

@@ -21,10 +21,9 @@ class ReopenableLogger : public Logger {
   virtual Result<void> reopen() = 0;
 };
 
-/// Logs lines with UTC time and level. Its own thread writes them, so that a stalled terminal or
-/// disk does not stall the loop. At most 8192 lines wait; beyond that the oldest are dropped. The
-/// destructor writes the waiting lines, but not those that standard error does not take within a
-/// second. It indents further lines of a message, and escapes control characters other than tabs.
+/// Logs lines with UTC time and level. They pass a QueuedLogger with its limits, so that a stalled
+/// terminal or disk does not stall the loop. It indents further lines of a message, and escapes
+/// control characters other than tabs. It tells standard error if the file cannot be written.
 /// Threads: any. Errors: io_error.
 Result<std::shared_ptr<ReopenableLogger>> make_reopenable_logger(const LogOptions& options = {});
 Result<std::shared_ptr<Logger>> make_logger(const LogOptions& options = {});

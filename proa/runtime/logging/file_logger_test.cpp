@@ -1,4 +1,4 @@
-#include "proa/runtime/spdlog_logger.hpp"
+#include "proa/runtime/file_logger.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -56,6 +56,16 @@ TEST(LogFile, IsOpenedAgainAfterItWasRenamed) {
   logger->log(LogLevel::info, "second");
   logger.reset();
   EXPECT_THAT(content_of(directory / "log"), HasSubstr("second"));
+}
+
+TEST(LogFile, GoesOnInTheOldFileIfItCannotBeOpenedAgain) {
+  const detail::TemporaryDirectory directory;
+  auto logger = make_reopenable_logger({.file = directory / "new/log"}).value();
+  std::filesystem::rename(directory / "new/log", directory / "log.1");
+  std::filesystem::create_directory(directory / "new/log");
+  EXPECT_THAT(logger->reopen().error().detail, HasSubstr("cannot log to"));
+  logger->log_now(LogLevel::info, "a line");
+  EXPECT_THAT(content_of(directory / "log.1"), HasSubstr("Z info  a line\n"));
 }
 
 // The end of the logger waits for its thread, which would have ended the process.
