@@ -8,7 +8,7 @@
 
 #include "proa/runtime/asio_runtime.hpp"
 #include "proa/runtime/tls.hpp"
-#include "proa/transport/call_client.hpp"
+#include "proa/transport/calls/call_client.hpp"
 #include "server/admin/call_kinds.hpp"
 #include "server/admin/messages.hpp"
 

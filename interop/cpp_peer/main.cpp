@@ -15,7 +15,7 @@
 #include "proa/runtime/posix_file_system.hpp"
 #include "proa/runtime/tcp_transport.hpp"
 #include "proa/store/file_snapshot_store.hpp"
-#include "proa/store/file_stable_store.hpp"
+#include "proa/store/stable/file_stable_store.hpp"
 #include "proa/store/wal.hpp"
 
 namespace proa::interop {

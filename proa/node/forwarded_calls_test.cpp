@@ -5,7 +5,7 @@
 #include "proa/node/detail/cluster_fixture_test.hpp"
 #include "proa/testing/faults/open_calls.hpp"
 #include "proa/testing/sim/sim_streams.hpp"
-#include "proa/transport/call_client.hpp"
+#include "proa/transport/calls/call_client.hpp"
 #include "proa/transport/calls/call_codec.hpp"
 
 namespace proa {

@@ -5,8 +5,8 @@
 
 #include "proa/model/damage_advice.hpp"
 #include "proa/model/replaced_log.hpp"
-#include "proa/store/file_stable_store.hpp"
 #include "proa/store/format/directory.hpp"
+#include "proa/store/stable/file_stable_store.hpp"
 #include "proa/store/wal/wal_recovery.hpp"
 
 namespace proa {

@@ -2,12 +2,14 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 
+#include "proa/base/ids.hpp"
 #include "proa/base/logger.hpp"
 #include "proa/base/time.hpp"
-#include "proa/transport/call_frames.hpp"
 #include "proa/transport/net_options.hpp"
 
 namespace proa {
@@ -15,6 +17,19 @@ namespace proa {
 inline constexpr std::size_t kCallBytesMax = std::size_t{65} << 20;
 /// Time limits allow so much more for each byte of the open calls. It suits a line of 8 Mbit/s.
 inline constexpr Duration kCallTimePerByte = std::chrono::microseconds{1};
+
+inline constexpr std::uint8_t kCallVersionMin = 1;
+inline constexpr std::uint8_t kCallVersionMax = 1;
+
+struct CallHello {
+  std::uint8_t version_min = kCallVersionMin;
+  std::uint8_t version_max = kCallVersionMax;
+  std::uint64_t features = 0;
+  ServerId id = {};
+  std::string group = {};
+  ClusterId cluster = {};
+  friend bool operator==(const CallHello&, const CallHello&) = default;
+};
 
 /// Settings of a CallClient or a CallServer.
 struct CallOptions {

@@ -17,7 +17,7 @@ class CallInbound;
 /// any order among calls. After the connection ended it does nothing.
 using CallRespond = Fn<void(Result<SharedBytes>)>;
 
-/// Answers calls of Proa's own protocol (call_frames.hpp). After malformed bytes it logs the reason
+/// Answers calls of Proa's own protocol. After malformed bytes it logs the reason
 /// and closes that connection. Threads: the loop; the destructor any but a lane.
 class CallServer {
  public:

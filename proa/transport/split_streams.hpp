@@ -15,7 +15,7 @@ struct SplitOptions {
 };
 
 /// Lets two protocols share one port. The first byte of a connection decides: connections of Proa's
-/// own protocol (call_frames.hpp) go to calls(), all others to raft(). If that layer does not
+/// own protocol go to calls(), all others to raft(). If that layer does not
 /// listen, the connection is closed. Both layers dial through the shared port and keep it alive.
 /// Threads: the loop.
 class SplitStreams {

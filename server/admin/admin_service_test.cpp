@@ -6,7 +6,7 @@
 #include "kv/store.hpp"
 #include "proa/testing/harness/sim_cluster.hpp"
 #include "proa/testing/sim/sim_streams.hpp"
-#include "proa/transport/call_client.hpp"
+#include "proa/transport/calls/call_client.hpp"
 #include "server/admin/call_kinds.hpp"
 
 namespace proa::server {

@@ -9,7 +9,7 @@
 #include "kv/store.hpp"
 #include "proa/testing/harness/sim_cluster.hpp"
 #include "proa/testing/sim/sim_streams.hpp"
-#include "proa/transport/call_client.hpp"
+#include "proa/transport/calls/call_client.hpp"
 #include "proa/transport/calls/call_codec.hpp"
 
 namespace proa::server {

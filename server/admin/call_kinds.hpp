@@ -4,7 +4,7 @@
 
 namespace proa::server {
 
-/// Calls of the program in Proa's own protocol (proa/transport/call_frames.hpp): looking at a
+/// Calls of the program in Proa's own protocol (proa/transport/calls/call_frames.hpp): looking at a
 /// server and changing its cluster. Kinds from 32 on are in proa/node/detail/forwarded_calls.hpp
 /// and server/replica/forwarded_messages.hpp. The number of a removed kind must not be reused.
 enum class CallKind : std::uint8_t {

@@ -7,8 +7,8 @@
 
 #include "proa/base/logger.hpp"
 #include "proa/model/configuration.hpp"
-#include "proa/transport/call_client.hpp"
 #include "proa/transport/call_server.hpp"
+#include "proa/transport/calls/call_client.hpp"
 #include "server/admin/leader_calls.hpp"
 #include "server/admin/listed_server.hpp"
 #include "server/admin/messages.hpp"

@@ -3,7 +3,7 @@
 #include <map>
 #include <memory>
 
-#include "proa/transport/call_client.hpp"
+#include "proa/transport/calls/call_client.hpp"
 #include "server/admin/call_kinds.hpp"
 
 namespace proa::server {

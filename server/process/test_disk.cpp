@@ -4,7 +4,7 @@
 #include <string>
 
 #include "proa/runtime/posix_file_system.hpp"
-#include "proa/store/buffered_file_system.hpp"
+#include "proa/store/buffered/buffered_file_system.hpp"
 
 namespace proa::server {
 

@@ -12,8 +12,8 @@
 namespace proa::server {
 
 // Calls that a follower forwards to the leader for its clients, as bodies of Proa's own protocol
-// (proa/transport/call_frames.hpp). Their kinds start at 33; server/admin/call_kinds.hpp has those
-// below, and the library forwards writes (proa/node/detail/forwarded_calls.hpp). Replies are
+// (proa/transport/calls/call_frames.hpp). Their kinds start at 33; server/admin/call_kinds.hpp has
+// those below, and the library forwards writes (proa/node/detail/forwarded_calls.hpp). Replies are
 // encoded by kv.
 //
 //   read  request  u64 applied index of the follower, u32 number of queries, each query; text id

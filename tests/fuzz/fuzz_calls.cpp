@@ -2,8 +2,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "proa/transport/call_frames.hpp"
 #include "proa/transport/calls/call_codec.hpp"
+#include "proa/transport/calls/call_frames.hpp"
 #include "server/admin/messages.hpp"
 
 // Proa's own protocol. The first byte selects the decoder. Accepted values must be the same after

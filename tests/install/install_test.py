@@ -114,7 +114,8 @@ class Installed(Case):
         include = self.prefix / "include"
         headers = sorted(str(path.relative_to(include)) for path in include.rglob("*.hpp"))
         self.assertIn("proa/raft.hpp", headers)
-        self.assertIn("proa/testing/sim_cluster.hpp", headers)  # its path in an earlier release
+        self.assertIn("proa/testing/harness/sim_cluster.hpp", headers)
+        self.assertNotIn("proa/testing/world.hpp", headers)
         self.assertEqual([name for name in headers if "/detail/" in name or name.endswith("_test.hpp")], [])
         source = self.folder / "all.cpp"
         source.write_text("".join(f"#include <{name}>\n" for name in headers), encoding="utf-8")

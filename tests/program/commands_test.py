@@ -188,7 +188,7 @@ class WaitingEndpoint(CommandTest):
 class LosingProxy(socketserver.ThreadingTCPServer):
     """Passes calls on to a server, but closes the connection when a call of `lost_kind` arrives.
 
-    proa/transport/call_frames.hpp has the format, server/admin/call_kinds.hpp the kinds.
+    proa/transport/calls/call_frames.hpp has the format, server/admin/call_kinds.hpp the kinds.
     """
 
     allow_reuse_address = daemon_threads = True

@@ -23,7 +23,7 @@ def sized(content: bytes) -> bytes:
 
 def proposal(member: bytes, term: int, command: bytes) -> bytes:
     """The hello and the call with which a follower has the leader append a command, see
-    proa/transport/call_frames.hpp and proa/node/detail/forwarded_calls.hpp."""
+    proa/transport/calls/call_frames.hpp and proa/node/detail/forwarded_calls.hpp."""
     hello = struct.pack(">Q", 0) + sized(b"") + sized(b"") + struct.pack(">Q", 0)
     body = sized(member) + struct.pack(">QQQB", 1, term, 1, COMMAND) + sized(command) + sized(b"")
     return (b"\xf0PROA\x01\x01" + struct.pack(">H", len(hello)) + hello +

@@ -6,7 +6,7 @@
 
 #include "kv/store.hpp"
 #include "proa/node/detail/forwarded_calls.hpp"
-#include "proa/transport/call_client.hpp"
+#include "proa/transport/calls/call_client.hpp"
 #include "proa/transport/calls/call_codec.hpp"
 #include "tests/redis/sim_client.hpp"
 #include "tests/redis/sim_service.hpp"

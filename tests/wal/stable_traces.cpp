@@ -1,6 +1,6 @@
 #include <map>
 
-#include "proa/store/file_stable_store.hpp"
+#include "proa/store/stable/file_stable_store.hpp"
 #include "tests/wal/traces.hpp"
 
 namespace proa::sim {

@@ -11,7 +11,7 @@
 namespace proa {
 
 // Calls that a follower forwards to the leader for its callers, as bodies of Proa's own protocol
-// (proa/transport/call_frames.hpp). The program proa has the other kinds below 64, see
+// (proa/transport/calls/call_frames.hpp). The program proa has the other kinds below 64, see
 // server/admin/call_kinds.hpp and server/replica/forwarded_messages.hpp. The number of a removed
 // kind must not be reused.
 //

@@ -6,7 +6,7 @@
 #include <functional>
 
 #include "proa/store/file_snapshot_store.hpp"
-#include "proa/store/file_stable_store.hpp"
+#include "proa/store/stable/file_stable_store.hpp"
 #include "proa/store/wal.hpp"
 #include "proa/testing/sim/sim_file_system.hpp"
 #include "proa/wire/entry_codec.hpp"

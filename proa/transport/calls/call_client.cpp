@@ -1,4 +1,4 @@
-#include "proa/transport/call_client.hpp"
+#include "proa/transport/calls/call_client.hpp"
 
 #include <map>
 #include <set>

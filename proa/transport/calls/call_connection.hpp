@@ -8,6 +8,7 @@
 #include "proa/port/runtime.hpp"
 #include "proa/port/stream_layer.hpp"
 #include "proa/transport/call_options.hpp"
+#include "proa/transport/calls/call_frames.hpp"
 #include "proa/transport/streams/awaited_stream.hpp"
 #include "proa/transport/streams/receive_buffer.hpp"
 #include "proa/transport/streams/send_queue.hpp"

@@ -1,4 +1,4 @@
-#include "proa/transport/call_frames.hpp"
+#include "proa/transport/calls/call_frames.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "proa/transport/call_client.hpp"
+#include "proa/transport/calls/call_client.hpp"
 #include "proa/transport/calls/call_codec.hpp"
 #include "proa/transport/calls/call_connection.hpp"
 #include "proa/transport/streams/make_room.hpp"

@@ -3,8 +3,8 @@
 #include <map>
 #include <string>
 
-#include "proa/transport/call_client.hpp"
 #include "proa/transport/call_server.hpp"
+#include "proa/transport/calls/call_client.hpp"
 #include "proa/transport/split_streams.hpp"
 #include "proa/transport/streams/broken_network_test.hpp"
 

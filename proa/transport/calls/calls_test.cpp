@@ -4,8 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "proa/transport/call_client.hpp"
 #include "proa/transport/call_server.hpp"
+#include "proa/transport/calls/call_client.hpp"
+#include "proa/transport/calls/call_frames.hpp"
 #include "proa/transport/net_transport.hpp"
 #include "proa/transport/split_streams.hpp"
 #include "proa/transport/streams/hand_driven.hpp"

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "proa/transport/call_frames.hpp"
+#include "proa/transport/calls/call_frames.hpp"
 #include "proa/transport/peeked_stream.hpp"
 
 namespace proa {

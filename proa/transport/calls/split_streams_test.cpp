@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "proa/transport/call_client.hpp"
 #include "proa/transport/call_server.hpp"
+#include "proa/transport/calls/call_client.hpp"
 #include "proa/transport/net/net_fixture.hpp"
 
 namespace proa {

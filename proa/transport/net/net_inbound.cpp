@@ -4,7 +4,7 @@
 #include <cstring>
 #include <utility>
 
-#include "proa/transport/call_frames.hpp"
+#include "proa/transport/calls/call_frames.hpp"
 
 namespace proa {
 

@@ -1,4 +1,4 @@
-#include "proa/store/file_stable_store.hpp"
+#include "proa/store/stable/file_stable_store.hpp"
 
 #include <gtest/gtest.h>
 

@@ -4,11 +4,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 
 #include "proa/base/bytes.hpp"
-#include "proa/base/ids.hpp"
 #include "proa/base/result.hpp"
+#include "proa/transport/call_options.hpp"
 
 /// Proa's own protocol for calls between its servers and tools. Each call gets one answer, in any
 /// order. It shares the port with hashicorp/raft's protocol: its first byte is none of
@@ -39,18 +38,6 @@
 namespace proa {
 
 inline constexpr std::byte kCallFirstByte{0xF0};
-inline constexpr std::uint8_t kCallVersionMin = 1;
-inline constexpr std::uint8_t kCallVersionMax = 1;
-
-struct CallHello {
-  std::uint8_t version_min = kCallVersionMin;
-  std::uint8_t version_max = kCallVersionMax;
-  std::uint64_t features = 0;
-  ServerId id = {};
-  std::string group = {};
-  ClusterId cluster = {};
-  friend bool operator==(const CallHello&, const CallHello&) = default;
-};
 
 SharedBytes encode(const CallHello& hello);
 

@@ -1,4 +1,4 @@
-#include "proa/store/buffered_file_system.hpp"
+#include "proa/store/buffered/buffered_file_system.hpp"
 
 #include <gtest/gtest.h>
 
