@@ -5,6 +5,7 @@
 """
 
 import contextlib
+import lzma
 import os
 import pathlib
 import signal
@@ -124,8 +125,25 @@ class StoredData(unittest.TestCase):
     CLUSTER = "n1=127.0.0.1:27401,n2=127.0.0.1:27411,n3=127.0.0.1:27421"
 
     def test_format_1_opens_whole_on_every_server(self):
+        self.check_three_servers("format-1")
+
+    def test_format_2_opens_whole_on_every_server(self):
+        self.check_three_servers("format-2")
+
+    def test_the_backup_of_format_2_restores_whole_on_every_server(self):
+        cluster = Cluster(PROGRAM, directory_for(self))
+        self.addCleanup(cluster.close)
+        backup = cluster.directory / "data.backup"
+        backup.write_bytes(lzma.decompress((HERE / "format-2" / "data.backup.xz").read_bytes()))
+        cluster.start_all()
+        cluster.wait_leader()
+        restored = cluster.change("restore", str(backup), "--yes")
+        self.assertEqual(restored.returncode, 0, restored.stderr)
+        self.check_contents("format-2", {member.name: member.clients for member in cluster.members})
+
+    def check_three_servers(self, folder):
         directory = directory_for(self)
-        with tarfile.open(HERE / "format-1" / "three-servers.tar.xz") as archive:
+        with tarfile.open(HERE / folder / "three-servers.tar.xz") as archive:
             archive.extractall(directory)
         ports = dict(zip(("n1", "n2", "n3"), free_ports(3)))
         servers = []
@@ -136,8 +154,11 @@ class StoredData(unittest.TestCase):
             self.addCleanup(servers[-1].kill)
         for server in servers:
             server.wait_line("ready")
+        self.check_contents(folder, ports)
+
+    def check_contents(self, folder, ports):
         for name, port in ports.items():
-            done = subprocess.run([sys.executable, HERE / "format-1" / "contents.py", "127.0.0.1",
+            done = subprocess.run([sys.executable, HERE / folder / "contents.py", "127.0.0.1",
                                    str(port)], capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 0, f"{name}: {done.stdout}{done.stderr}")
 

@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""Replaces the servers of a cluster under load, one by one, by those of a newer program.
+"""Replaces the servers of a cluster under load, one by one, by those of today's program.
 
-    rolling_upgrade.py OLD_PROGRAM NEW_PROGRAM
+    rolling_upgrade.py OLD_PROGRAM NEW_PROGRAM     OLD_PROGRAM is `proa` of commit 69f33143
 
 After each step every server leads once, and takes writes and a read through each server. While old and new
 servers run together, a new server gets a snapshot from an old leader, and an old server gets one from a new
-leader. At the end every acknowledged write must be on every server. Takes up to five minutes: old programs
-take snapshots at intervals only.
+leader. At the end every acknowledged write must be on every server.
 """
 
 import contextlib
@@ -29,7 +28,6 @@ from servers import Client, Cluster, Member, RedisError  # noqa: E402
 OK = 0
 LIMIT = 60.0  # seconds for each step of a healthy cluster
 LAG_MAX = 1000  # entries that a server may be behind the leader under load
-SNAPSHOT_INTERVAL = 300.0  # seconds, more than a server waits before it takes a snapshot
 WRITES_MIN = 400  # with each mix of old and new servers
 ADDED = "n4"
 
@@ -150,9 +148,8 @@ class Upgrade:
     def add(self, program: str, from_leader: str) -> None:
         """The new server needs a snapshot, because the leader's log does not reach back."""
         self.lead(from_leader)
-        if self.cluster.run("snapshot", from_leader).returncode != OK:  # unknown to old programs
-            self.cluster.running[from_leader].wait_line("is stored", limit=SNAPSHOT_INTERVAL)
-            self.lead(from_leader)
+        taken = self.cluster.run("snapshot", from_leader)
+        expect(taken.returncode == OK, taken.stderr)
         clients, peers = free_ports(2)
         self.cluster.members.append(
             Member(ADDED, clients, peers, self.cluster.directory / ADDED))
@@ -192,7 +189,7 @@ def write_and_read(client: Client, key: str, value: str) -> None:
 
 
 def write_in_pipeline(client: Client, key: str) -> str:
-    """A newer server combines these commands, also the first two reads. Returns the value."""
+    """A server combines these commands, also the first two reads. Returns the value."""
     mixed = [("SET", key, 1), ("GETSET", key, 2), ("DEL", key), ("EXISTS", key), ("INCR", key),
              ("APPEND", key, 0), ("GET", key)]
     replies = client.pipeline([("GET", key), ("EXISTS", key), *mixed * 25])
