@@ -1,18 +1,14 @@
 #!/usr/bin/env python3
-"""The alert rules and the dashboard of packaging/monitoring.
-
-    alerts_test.py PROGRAM [unittest arguments]
-"""
+"""The alert rules and the dashboard of packaging/monitoring."""
 
 import json
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
-import program_test
+from harness import main, until_answered
 from http_test import HttpTest, metrics_of
 from servers import WAIT
 
@@ -75,7 +71,7 @@ class Dashboard(HttpTest):
 
         cluster = self.cluster()
         addresses = self.start_all(cluster)
-        program_test.FailingDisk.write_until_acknowledged(cluster.client("n1"), "k", "v")
+        until_answered(cluster.client("n1"), "SET", "k", "v")
         exported = set()
         for address in addresses.values():
             exported |= {name.partition("{")[0] for name in metrics_of(address)}
@@ -83,5 +79,4 @@ class Dashboard(HttpTest):
 
 
 if __name__ == "__main__":
-    program_test.PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

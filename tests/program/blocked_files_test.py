@@ -1,8 +1,5 @@
 #!/usr/bin/env python3
-"""A server with a file or an output that blocks. Pipes stand for them.
-
-    blocked_files_test.py PROGRAM [unittest arguments]
-"""
+"""A server with a file or an output that blocks. Pipes stand for them."""
 
 import contextlib
 import os
@@ -10,26 +7,15 @@ import pathlib
 import resource
 import signal
 import subprocess
-import sys
-import tempfile
 import time
-import unittest
 
+from harness import ProgramTest, main
 from servers import WAIT, Cluster, Process
 
-PROGRAM = ""
 
-
-class BlockedFiles(unittest.TestCase):
-    def setUp(self) -> None:
-        directory = tempfile.TemporaryDirectory(prefix="proa-test-")
-        self.addCleanup(directory.cleanup)
-        self.directory = pathlib.Path(directory.name)
-
+class BlockedFiles(ProgramTest):
     def cluster(self, size: int) -> Cluster:
-        cluster = Cluster(PROGRAM, self.directory, size=size, flags=["--stop-timeout", "5s"])
-        self.addCleanup(cluster.close)
-        return cluster
+        return super().cluster(size, flags=["--stop-timeout", "5s"])
 
     def wait_until_it_opens_a_pipe(self, server: Process) -> None:
         deadline = time.monotonic() + WAIT
@@ -91,5 +77,4 @@ class BlockedFiles(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

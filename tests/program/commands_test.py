@@ -1,8 +1,5 @@
 #!/usr/bin/env python3
-"""The commands of an operator, when a file, an endpoint or the leader is not as expected.
-
-    commands_test.py PROGRAM [unittest arguments]
-"""
+"""The commands of an operator, when a file, an endpoint or the leader is not as expected."""
 
 import concurrent.futures
 import contextlib
@@ -16,31 +13,11 @@ import socket
 import socketserver
 import struct
 import subprocess
-import sys
-import tempfile
 import threading
-import unittest
 from typing import Any
 
-from servers import NO_LEADER, UNKNOWN_OUTCOME, WAIT, Cluster
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from ports import free_ports  # noqa: E402
-
-PROGRAM = ""
-OK, FAILED, USAGE, CANNOT_CONNECT = 0, 1, 2, 3
-
-
-class CommandTest(unittest.TestCase):
-    def setUp(self) -> None:
-        directory = tempfile.TemporaryDirectory(prefix="proa-test-")
-        self.addCleanup(directory.cleanup)
-        self.directory = pathlib.Path(directory.name)
-
-    def cluster(self, size: int = 3) -> Cluster:
-        cluster = Cluster(PROGRAM, self.directory, size)
-        self.addCleanup(cluster.close)
-        return cluster
+from harness import CANNOT_CONNECT, FAILED, OK, PROGRAM, USAGE, ProgramTest, main
+from servers import NO_LEADER, UNKNOWN_OUTCOME, WAIT, Cluster, free_ports
 
 
 def crc32c(data: bytes) -> int:
@@ -57,7 +34,7 @@ def write_backup(file: pathlib.Path, state: bytes) -> None:
     file.write_bytes(content + b"\ncrc32c %08x\n" % crc32c(content))
 
 
-class UnreadableBackup(CommandTest):
+class UnreadableBackup(ProgramTest):
     def test_is_refused_and_the_server_keeps_its_data(self) -> None:
         cluster = self.cluster(size=1)
         cluster.start_all()
@@ -80,7 +57,7 @@ class UnreadableBackup(CommandTest):
         self.assertEqual(cluster.client("n1")("GET", "k"), "v")
 
 
-class ClockThatWasAhead(CommandTest):
+class ClockThatWasAhead(ProgramTest):
     def test_is_reported_and_a_restore_resets_the_time(self) -> None:
         cluster = self.cluster()
         cluster.start_all()
@@ -106,7 +83,7 @@ class ClockThatWasAhead(CommandTest):
             self.assertAlmostEqual(cluster.client(name)("EXPIRETIME", "lock"), now + 3600, delta=600)
 
 
-class Json(CommandTest):
+class Json(ProgramTest):
     def test_backup_restore_and_snapshot_print_one_object(self) -> None:
         cluster = self.cluster(size=1)
         cluster.start_all()
@@ -128,7 +105,7 @@ def members(cluster: Cluster) -> dict[str, dict[str, str]]:
     return {member["name"]: member for member in listed}
 
 
-class LostOutput(CommandTest):
+class LostOutput(ProgramTest):
     def test_fails_a_command_that_only_prints_unless_the_reader_has_left(self) -> None:
         cluster = self.cluster(size=1)
         cluster.start_all()
@@ -144,7 +121,7 @@ class LostOutput(CommandTest):
                     self.assertEqual("No space left" in ran.stderr, code == FAILED)
 
 
-class WaitingEndpoint(CommandTest):
+class WaitingEndpoint(ProgramTest):
     """The first endpoint has lost its data and waits until the cluster adds it."""
 
     def setUp(self) -> None:
@@ -221,7 +198,7 @@ class LosingProxy(socketserver.ThreadingTCPServer):
                 client.sendall(answers)
 
 
-class LostConnection(CommandTest):
+class LostConnection(ProgramTest):
     """The connection to the leader ends after a command has sent its call."""
 
     ADD, REMOVE, DEMOTE, TRANSFER, SNAPSHOT, BACKUP, RESTORE, RESTORE_PIECE = 5, 6, 7, 8, 9, 10, 12, 13
@@ -292,7 +269,7 @@ class LateProxy(LosingProxy):
         super().finish_request(request, client_address)
 
 
-class SilentEndpoint(CommandTest):
+class SilentEndpoint(ProgramTest):
     def test_the_next_endpoint_is_asked_while_the_first_may_still_answer(self) -> None:
         cluster = self.cluster(size=1)
         cluster.start_all()
@@ -318,7 +295,7 @@ class SilentEndpoint(CommandTest):
         self.assertEqual(listed["configuration_index"], json.loads(demoted.stdout)["index"])
 
 
-class LostLeader(CommandTest):
+class LostLeader(ProgramTest):
     def test_a_backup_waits_for_the_next_one(self) -> None:
         cluster = self.cluster()
         cluster.start_all()
@@ -342,7 +319,7 @@ class LostLeader(CommandTest):
         self.assertNotEqual(moved.result().returncode, OK, moved.result().stdout)
 
 
-class AddedNonvoter(CommandTest):
+class AddedNonvoter(ProgramTest):
     def setUp(self) -> None:
         super().setUp()
         self.servers = self.cluster(size=2)
@@ -370,5 +347,4 @@ class AddedNonvoter(CommandTest):
 
 
 if __name__ == "__main__":
-    PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

@@ -1,21 +1,16 @@
 #!/usr/bin/env python3
-"""What the connection of a Redis client does on real sockets.
-
-    connection_test.py PROGRAM [unittest arguments]
-"""
+"""What the connection of a Redis client does on real sockets."""
 
 import os
 import pathlib
 import signal
 import socket
-import sys
 import tempfile
 import time
 import unittest
 
+from harness import PROGRAM, main
 from servers import WAIT, Client, Cluster
-
-PROGRAM = ""
 
 
 class OneServer(unittest.TestCase):
@@ -116,5 +111,4 @@ class Memory(OneServer):
 
 
 if __name__ == "__main__":
-    PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

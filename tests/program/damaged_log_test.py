@@ -1,20 +1,16 @@
 #!/usr/bin/env python3
-"""A server whose log has lost its end, or more, while the server was stopped.
-
-    damaged_log_test.py PROGRAM [unittest arguments]
-"""
+"""A server whose log has lost its end, or more, while the server was stopped."""
 
 import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
+from harness import PROGRAM, main
 from servers import WAIT, Cluster
 
-PROGRAM = ""
 LAST = "the last value"
 
 
@@ -82,5 +78,4 @@ class DamagedLog(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

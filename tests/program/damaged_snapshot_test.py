@@ -1,16 +1,12 @@
 #!/usr/bin/env python3
-"""Servers with a damaged snapshot. It is so large that they check its state only while they use it.
+"""Servers with a damaged snapshot. It is so large that they check its state only while they use it."""
 
-    damaged_snapshot_test.py PROGRAM [unittest arguments]
-"""
-
-import sys
 import tempfile
 import unittest
 
+from harness import PROGRAM, main
 from servers import Cluster, Process
 
-PROGRAM = ""
 KEYS = range(6)
 VALUE = "x" * (1 << 20)
 
@@ -79,5 +75,4 @@ class DamagedSnapshot(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

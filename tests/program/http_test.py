@@ -1,18 +1,12 @@
 #!/usr/bin/env python3
-"""The HTTP interface of the program.
-
-    http_test.py PROGRAM [unittest arguments]
-"""
+"""The HTTP interface of the program."""
 
 import pathlib
 import shutil
 import signal
 import socket
-import sys
-import unittest
 
-import program_test
-from program_test import FAILED, USAGE, ProgramTest
+from harness import FAILED, USAGE, ProgramTest, main
 from servers import ask
 
 
@@ -175,5 +169,4 @@ class Http(HttpTest):
 
 
 if __name__ == "__main__":
-    program_test.PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

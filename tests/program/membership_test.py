@@ -1,8 +1,5 @@
 #!/usr/bin/env python3
-"""Servers that move, join or lose data while an operator changes the members.
-
-    membership_test.py PROGRAM [unittest arguments]
-"""
+"""Servers that move, join or lose data while an operator changes the members."""
 
 import concurrent.futures
 import contextlib
@@ -12,17 +9,13 @@ import select
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 import unittest
-from typing import Any
 
-from servers import WAIT, Client, Cluster, Process, RedisError, ask, free_ports
-
-PROGRAM = ""
-OK, FAILED, USAGE = 0, 1, 2
+from harness import FAILED, OK, PROGRAM, USAGE, main, until_answered
+from servers import WAIT, Cluster, Process, RedisError, ask, free_ports
 
 
 class MembershipTest(unittest.TestCase):
@@ -33,20 +26,12 @@ class MembershipTest(unittest.TestCase):
         self.addCleanup(cluster.close)
         return cluster
 
-    def until_answered(self, client: Client, *words: str) -> Any:
-        deadline = time.monotonic() + WAIT
-        while True:
-            try:
-                return client(*words)
-            except RedisError as error:
-                self.assertLess(time.monotonic(), deadline, error)
-
     def with_a_key(self, size: int = 3) -> Cluster:
         cluster = self.cluster(size)
         cluster.start_all()
-        self.until_answered(cluster.client("n1"), "SET", "k", "v")
+        until_answered(cluster.client("n1"), "SET", "k", "v")
         for member in cluster.members:
-            self.assertEqual(self.until_answered(cluster.client(member.name), "GET", "k"), "v")
+            self.assertEqual(until_answered(cluster.client(member.name), "GET", "k"), "v")
         return cluster
 
     def change(self, cluster: Cluster, *words: str) -> None:
@@ -134,7 +119,7 @@ class CopiedDirectory(MembershipTest):
         server = cluster.start("n1", "--trailing", "0", "--snapshot-bytes", "1gb")
         server.wait_line("ready")
         for _ in range(70):  # more than a segment
-            self.until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
+            until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
         shutil.rmtree(cluster.member("n1").data)
         server.wait_line("take a backup now")
         done = cluster.run("backup", str(cluster.directory / "saved"))
@@ -176,7 +161,7 @@ class NarrowLink:
 
 class Joining(MembershipTest):
     def start_n2_that_never_catches_up(self, cluster: Cluster) -> NarrowLink:
-        self.until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
+        until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
         # A lag of 1024 entries counts as caught up. Each INCRBYFLOAT is one.
         cluster.client("n1").pipeline([("INCRBYFLOAT", "n", 1)] * 1100)
         behind = free_ports(1)[0]
@@ -255,8 +240,8 @@ class UnequalLogs(MembershipTest):
             shutil.copytree(member.data, member.data.with_suffix(".short"))
         cluster.start_all()
         for _ in range(50):
-            self.until_answered(cluster.client("n3"), "SET", "k", "lost")
-        self.until_answered(cluster.client("n3"), "GET", "k")
+            until_answered(cluster.client("n3"), "SET", "k", "lost")
+        until_answered(cluster.client("n3"), "GET", "k")
         cluster.close()
         for member in cluster.members[:2]:
             shutil.rmtree(member.data)
@@ -307,7 +292,7 @@ class Repeated(MembershipTest):
             cluster.start(name, *slow)
         for name, server in cluster.running.items():
             server.wait_line("ready")
-            self.assertEqual(self.until_answered(cluster.client(name), "SET", "k", "w"), "OK")
+            self.assertEqual(until_answered(cluster.client(name), "SET", "k", "w"), "OK")
         listed = json.loads(cluster.change("member", "list", "--json").stdout)["members"]
         for name in ("n2", "n3"):
             cluster.kill(name)
@@ -316,7 +301,7 @@ class Repeated(MembershipTest):
         cluster.kill("n1")
         for name in ("n2", "n3"):  # each may lack the last write, so each must be able to win
             cluster.start(name).wait_line("ready")
-        self.until_answered(cluster.client("n2"), "SET", "k", "x")
+        until_answered(cluster.client("n2"), "SET", "k", "x")
         apart = f"127.0.0.1:{free_ports(1)[0]}"  # where the leader does not look for it
         cluster.start("n1", "--peer-listen", apart, *slow).wait_line("ready")
         for leader in ("n2", "n3"):  # n1 does not list n3
@@ -335,9 +320,9 @@ class Lagging(MembershipTest):
         cluster.wait_leader()
         cluster.stop("n3")
         for key in range(20):
-            self.until_answered(cluster.client("n1"), "SET", str(key), "v" * 100_000)
+            until_answered(cluster.client("n1"), "SET", str(key), "v" * 100_000)
         for name in ("n1", "n2"):
-            self.until_answered(cluster.client(name), "KEYS", "*")
+            until_answered(cluster.client(name), "KEYS", "*")
             self.assertEqual(cluster.change("snapshot", name).returncode, OK)
         cluster.running["n3"] = Process(cluster.command("n3"), limits=[(resource.RLIMIT_FSIZE, 1 << 20)])
         cluster.running["n3"].wait_line("a snapshot was not received")
@@ -361,7 +346,7 @@ class Lagging(MembershipTest):
             line = f"connected_slaves:{followers}"
             while not any(line in client("INFO", "replication") for client in clients):
                 self.assertLess(time.monotonic(), deadline)
-                self.until_answered(clients[0], "SET", "k", "v")
+                until_answered(clients[0], "SET", "k", "v")
 
         clients = [cluster.client(name) for name in ("n1", "n2", "n3")]
         wait_for(2)
@@ -375,7 +360,7 @@ class ListOfOne(MembershipTest):
         cluster = self.cluster()
         later = [cluster.members.pop(), cluster.members.pop()]
         cluster.start_all()
-        self.until_answered(cluster.client("n1"), "SET", "k", "v")
+        until_answered(cluster.client("n1"), "SET", "k", "v")
         for member in later:
             cluster.members.append(member)
             cluster.start(member.name).wait_line("is a voter")
@@ -385,7 +370,7 @@ class ListOfOne(MembershipTest):
         cluster.start("n1").wait_line("waiting for the cluster to add")  # now with all three
         cluster.members.reverse()  # commands ask a member first
         self.change(cluster, "add", f"127.0.0.1:{cluster.member('n1').peers}")
-        self.assertEqual(self.until_answered(cluster.client("n1"), "GET", "k"), "v")
+        self.assertEqual(until_answered(cluster.client("n1"), "GET", "k"), "v")
 
 
 class OtherClusterAtAnAddress(MembershipTest):
@@ -398,14 +383,14 @@ class OtherClusterAtAnAddress(MembershipTest):
         for _ in range(6):  # each start raises its term
             self.theirs.close()
             self.theirs.start_all()
-            self.until_answered(self.theirs.client("n1"), "SET", "k", "theirs")
+            until_answered(self.theirs.client("n1"), "SET", "k", "theirs")
 
     def ask(self, *words: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([PROGRAM, *words, "--endpoint", self.endpoint], capture_output=True, text=True,
                               timeout=WAIT, check=False)
 
     def test_the_status_is_that_of_the_endpoint(self) -> None:
-        self.until_answered(self.ours.client("n1"), "SET", "k", "w")
+        until_answered(self.ours.client("n1"), "SET", "k", "w")
         self.assertIn("DEGRADED   2/3 voters", self.ask("status").stdout)
 
     def test_a_backup_without_a_leader_is_not_taken_from_it(self) -> None:
@@ -483,11 +468,10 @@ class ExchangedAddresses(MembershipTest):
             self.restart_at(cluster, ports)
             for server in cluster.running.values():
                 server.wait_line("knows the new address")
-            self.until_answered(cluster.client("n1"), "SET", "other", "w")
+            until_answered(cluster.client("n1"), "SET", "other", "w")
         self.assertEqual([port for _, port in self.members(cluster).values()], exchanged)
-        self.assertEqual(self.until_answered(cluster.client("n2"), "GET", "k"), "v")
+        self.assertEqual(until_answered(cluster.client("n2"), "GET", "k"), "v")
 
 
 if __name__ == "__main__":
-    PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

@@ -1,19 +1,15 @@
 #!/usr/bin/env python3
-"""A server whose log gets a command of a newer version.
-
-    newer_command_test.py PROGRAM [unittest arguments]
-"""
+"""A server whose log gets a command of a newer version."""
 
 import json
 import socket
 import struct
-import sys
 import tempfile
 import unittest
 
+from harness import PROGRAM, main
 from servers import WAIT, Cluster
 
-PROGRAM = ""
 REQUEST, PROPOSE, COMMAND = 1, 64, 0
 
 
@@ -55,5 +51,4 @@ class NewerCommand(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

@@ -1,18 +1,106 @@
 #!/usr/bin/env python3
-"""Recoveries that are repeated, and the servers that they leave out.
-
-    recovery_test.py PROGRAM [unittest arguments]
-"""
+"""Recoveries, also repeated ones, and the servers that they leave out."""
 
 import json
 import shutil
+import signal
 import subprocess
-import sys
-import unittest
 
 import membership_test
-from replacement_test import OK, REFUSED, address, recover, wipe
+from harness import FAILED, OK, PROGRAM, REFUSED, USAGE, ProgramTest, main, snapshot_of, until_answered
+from replacement_test import address, recover, wipe
 from servers import WAIT, Cluster
+
+
+class Recovery(ProgramTest):
+    def test_one_server_of_three_becomes_a_new_cluster_that_the_others_join(self):
+        cluster = self.cluster()
+        cluster.start_all()
+        until_answered(cluster.client("n1"), "SET", "k", "v")
+        self.assertEqual(until_answered(cluster.client("n1"), "GET", "k"), "v")
+        data = cluster.member("n1").data
+        self.refused([PROGRAM, "recover", data, "--yes"], FAILED, "another process")
+        self.assertEqual(cluster.stop("n1"), OK)
+        self.refused([PROGRAM, "recover", data, "--yes"], REFUSED, "other members still run")
+        for name in ("n2", "n3"):
+            cluster.kill(name)
+            shutil.rmtree(cluster.member(name).data)
+        self.tear_the_log(data)
+        before = snapshot_of(data) | {"lock": (data / "lock").read_bytes()}
+        self.refused([PROGRAM, "recover", data], REFUSED, "nothing was changed")
+        self.assertEqual(snapshot_of(data) | {"lock": (data / "lock").read_bytes()}, before)
+        self.refused([PROGRAM, "recover", self.directory / "typo", "--yes"], USAGE, "typo")
+        self.assertFalse((self.directory / "typo").exists())
+
+        recovered = self.run_program("recover", data, "--yes")
+        self.assertEqual(recovered.returncode, OK, recovered.stderr)
+        self.assertRegex(recovered.stdout, r"cannot be reached.*\n\nn2.*refused.*\nn3.*refused")
+        cluster.start("n1").wait_line("ready")
+        self.assertEqual(until_answered(cluster.client("n1"), "GET", "k"), "v")
+        for name in ("n2", "n3"):
+            cluster.start(name).wait_line("is a voter")
+        self.assertIn("3/3 voters", cluster.run("status").stdout)
+
+    def test_a_member_that_is_frozen_or_starts_during_the_question_prevents_it(self):
+        cluster = self.cluster()
+        cluster.start_all()
+        until_answered(cluster.client("n1"), "SET", "k", "v")
+        cluster.kill("n1")
+        cluster.kill("n3")
+        command = [PROGRAM, "recover", cluster.member("n1").data]
+        cluster.running["n2"].signal(signal.SIGSTOP)
+        self.refused([*command, "--yes"], USAGE, "may be a member that still runs")
+        address = f"127.0.0.1:{cluster.member('n2').peers}"
+        self.refused([*command, "--assume-stopped", address], REFUSED, "not confirmed")
+        cluster.kill("n2")
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True) as recover:
+            self.assertIn("server", recover.stdout.readline())
+            cluster.start("n2").wait_line("ready")
+            _, said = recover.communicate("yes\n", timeout=WAIT)
+        self.assertEqual(recover.returncode, REFUSED, said)
+        self.assertIn("other members still run: n2", said)
+
+    def test_a_peers_json_keeps_the_data_of_several_servers(self):
+        cluster = self.cluster()
+        cluster.start_all()
+        until_answered(cluster.client("n1"), "SET", "k", "v")
+        for name in ("n1", "n2", "n3"):
+            self.assertEqual(until_answered(cluster.client(name), "GET", "k"), "v")
+        for name in ("n1", "n2", "n3"):
+            cluster.kill(name)
+        members = [{"id": member.name, "address": f"127.0.0.1:{member.peers}"}
+                   for member in cluster.members]
+        file = self.directory / "peers.json"
+        commands = {member.name: [PROGRAM, "recover", member.data, "--yes", "--peers", file]
+                    for member in cluster.members}
+        for content, text in (("[]", "at least one voter"), (json.dumps(members[1:]), "does not list"),
+                              (json.dumps([{**members[0], "id": "n7"}]), "'n7' is no member")):
+            file.write_text(content)
+            self.refused(commands["n1"], USAGE, text)
+
+        file.write_text(json.dumps(members[:2]))
+        for name in ("n1", "n2"):
+            recovered = self.run_program(*commands[name][1:])
+            self.assertEqual(recovered.returncode, OK, recovered.stderr)
+            self.assertIn("a member of a new cluster", recovered.stdout)
+        for name in ("n1", "n2"):
+            cluster.start(name)
+        for name in ("n1", "n2"):
+            cluster.running[name].wait_line("ready")
+        self.assertEqual(until_answered(cluster.client("n1"), "GET", "k"), "v")
+        self.assertIn("2/2 voters", cluster.run("status").stdout)
+
+    @staticmethod
+    def tear_the_log(data):
+        """Leaves an incomplete batch and unfinished files, as a power cut does."""
+        segment = max((data / "log").glob("*.wal"))
+        end = len(segment.read_bytes().rstrip(b"\0"))
+        with open(segment, "r+b") as file:
+            file.seek((end // 4096 + 1) * 4096)
+            file.write(b"torn")
+        (data / "log" / "7.spare").write_bytes(b"")
+        (data / "snapshots" / "1-2-3.tmp").mkdir()
 
 
 class RepeatedRecovery(membership_test.MembershipTest):
@@ -42,7 +130,7 @@ class RepeatedRecovery(membership_test.MembershipTest):
         cluster.close()
         self.assertEqual(recover(cluster, "n1").returncode, OK)
         cluster.start("n1").wait_line("ready")
-        self.until_answered(cluster.client("n1"), "SET", "k", "w")
+        until_answered(cluster.client("n1"), "SET", "k", "w")
         cluster.close()
         again = recover(cluster, "n1")
         self.assertEqual(again.returncode, OK, again.stderr)
@@ -56,7 +144,7 @@ class RepeatedRecovery(membership_test.MembershipTest):
         for name in ("n1", "n2"):
             self.assertEqual(self.recover_with(cluster, name, "n2"), "")
         cluster.start_all()
-        self.assertEqual(self.until_answered(cluster.client("n2"), "GET", "k"), "v")
+        self.assertEqual(until_answered(cluster.client("n2"), "GET", "k"), "v")
 
     def test_from_a_copy_makes_another_cluster_than_the_first_one(self) -> None:
         cluster = self.with_a_key(size=2)
@@ -86,5 +174,4 @@ class LeftOutServer(membership_test.MembershipTest):
 
 
 if __name__ == "__main__":
-    membership_test.PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

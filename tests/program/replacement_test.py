@@ -1,22 +1,16 @@
 #!/usr/bin/env python3
-"""New servers that the cluster cannot reach, that wait for their data, or that have other data.
-
-    replacement_test.py PROGRAM [unittest arguments]
-"""
+"""New servers that the cluster cannot reach, that wait for their data, or that have other data."""
 
 import concurrent.futures
 import json
 import shutil
 import signal
 import subprocess
-import sys
 import time
-import unittest
 
 import membership_test
+from harness import OK, REFUSED, main, until_answered
 from servers import WAIT, Cluster, free_ports
-
-OK, REFUSED = 0, 6
 
 
 def address(cluster: Cluster, name: str) -> str:
@@ -40,7 +34,7 @@ class Replacement(membership_test.MembershipTest):
         cluster.start("n3").wait_line("waiting for the cluster to add")
         self.change(cluster, "add", address(cluster, "n3"))
         cluster.running["n2"].signal(signal.SIGSTOP)
-        self.assertEqual(self.until_answered(cluster.client("n1"), "SET", "k", "w"), "OK")
+        self.assertEqual(until_answered(cluster.client("n1"), "SET", "k", "w"), "OK")
 
     def with_n3_that_does_not_start(self) -> Cluster:
         cluster = self.with_a_key()
@@ -85,14 +79,14 @@ class Replacement(membership_test.MembershipTest):
         self.change(cluster, "add", address(cluster, "n3"), "--nonvoter")
         self.change(cluster, "promote", "n3")
         cluster.running["n2"].signal(signal.SIGSTOP)
-        self.assertEqual(self.until_answered(cluster.client("n1"), "SET", "k", "w"), "OK")
+        self.assertEqual(until_answered(cluster.client("n1"), "SET", "k", "w"), "OK")
 
     def test_keeps_a_former_member_from_a_recovery(self) -> None:
         cluster = self.with_a_key(size=2)
         self.assertEqual(cluster.stop("n1"), OK)
         former = shutil.copytree(cluster.member("n1").data, cluster.directory / "former")
         cluster.start("n1").wait_line("ready")
-        self.until_answered(cluster.client("n1"), "SET", "k", "w")
+        until_answered(cluster.client("n1"), "SET", "k", "w")
         self.change(cluster, "remove", self.id_of(cluster, "n2"))
         wipe(cluster, "n2")
         cluster.start("n2").wait_line("is a voter")
@@ -107,7 +101,7 @@ class WrongAddress(membership_test.MembershipTest):
         cluster = self.cluster(size=2)
         joining = cluster.members.pop()
         cluster.start_all()
-        self.until_answered(cluster.client("n1"), "SET", "k", "v")
+        until_answered(cluster.client("n1"), "SET", "k", "v")
         cluster.members.append(joining._replace(peers=free_ports(1)[0]))
         cluster.start("n2", "--peer-listen", f"127.0.0.1:{joining.peers}").wait_line("ready")
         self.assertEqual(cluster.stop("n2"), OK)
@@ -123,7 +117,7 @@ class OtherData(membership_test.MembershipTest):
         wipe(cluster, "n3")
         members, cluster.members = cluster.members, cluster.members[2:]
         cluster.start("n3").wait_line("ready")
-        self.until_answered(cluster.client("n3"), "SET", "k", "its own")
+        until_answered(cluster.client("n3"), "SET", "k", "its own")
         cluster.members = members[:2]
         refused = cluster.change("member", "add", f"127.0.0.1:{members[2].peers}")
         self.assertEqual(refused.returncode, REFUSED, refused.stdout)
@@ -140,10 +134,10 @@ class OtherData(membership_test.MembershipTest):
         for _ in range(4):  # each start raises its term
             cluster.close()
             cluster.start("n3").wait_line("ready")
-            self.until_answered(cluster.client("n3"), "SET", "k", "its own")
+            until_answered(cluster.client("n3"), "SET", "k", "its own")
         for name in ("n1", "n2"):
             cluster.start(name).wait_line("ready")
-        self.until_answered(cluster.client("n1"), "SET", "k", "w")
+        until_answered(cluster.client("n1"), "SET", "k", "w")
         cluster.members.pop()  # no endpoint
         shown = json.loads(cluster.change("status", "--json").stdout)
         self.assertEqual(shown["cluster"]["verdict"], "DEGRADED")
@@ -153,5 +147,4 @@ class OtherData(membership_test.MembershipTest):
 
 
 if __name__ == "__main__":
-    membership_test.PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

@@ -1,21 +1,19 @@
 #!/usr/bin/env python3
 """A leader whose disk is slower than those of its followers.
 
-    slow_disk_test.py PROGRAM SLOW_SYNC_LIBRARY [unittest arguments]
+    SLOW_SYNC=LIBRARY slow_disk_test.py PROGRAM
 """
 
 import contextlib
 import json
 import os
-import sys
 import tempfile
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from harness import PROGRAM, main
 from servers import WAIT, Client, Cluster, Process, RedisError
-
-PROGRAM = SLOW_SYNC = ""
 
 
 class SlowDisk(unittest.TestCase):
@@ -25,7 +23,7 @@ class SlowDisk(unittest.TestCase):
         cluster = Cluster(PROGRAM, directory.name, flags=["--heartbeat", "2s", "--election", "2s"])
         self.addCleanup(cluster.close)
         cluster.running["n1"] = Process(cluster.command("n1"), environment={
-            "LD_PRELOAD": SLOW_SYNC, "SLOW_SYNC_MS": "200",
+            "LD_PRELOAD": os.environ["SLOW_SYNC"], "SLOW_SYNC_MS": "200",
             "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"})
         cluster.start("n2")
         cluster.start("n3")
@@ -51,5 +49,4 @@ class SlowDisk(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAM, SLOW_SYNC = sys.argv.pop(1), sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()

@@ -1,25 +1,11 @@
 #!/usr/bin/env python3
-"""Servers and commands with TLS, as an operator uses them.
-
-    tls_test.py PROGRAM [unittest arguments]
-"""
+"""Servers and commands with TLS, as an operator uses them."""
 
 import shutil
 import stat
-import sys
-import unittest
 
-import program_test
-from program_test import CANNOT_CONNECT, FAILED, NO_LEADER, OK, USAGE, ProgramTest
-from servers import Process
-
-
-def write(client, key, value):
-    return program_test.FailingDisk.write_until_acknowledged(client, key, value)
-
-
-def read(client, key):
-    return program_test.FailingDisk.read_until_answered(client, key)
+from harness import CANNOT_CONNECT, FAILED, OK, PROGRAM, USAGE, ProgramTest, main, until_answered
+from servers import NO_LEADER, Process
 
 
 class Tls(ProgramTest):
@@ -41,13 +27,13 @@ class Tls(ProgramTest):
     def test_three_servers_elect_a_leader_and_replace_it(self):
         cluster = self.cluster_with_certificates()
         cluster.start_all()
-        self.assertEqual(write(cluster.client("n1"), "k", "v"), "OK")
+        self.assertEqual(until_answered(cluster.client("n1"), "SET", "k", "v"), "OK")
         leader = cluster.run("leader", "show").stdout.split()[1]
         cluster.kill(leader)
         others = [member.name for member in cluster.members if member.name != leader]
-        self.assertEqual(write(cluster.client(others[0]), "k", "w"), "OK")
+        self.assertEqual(until_answered(cluster.client(others[0]), "SET", "k", "w"), "OK")
         cluster.start(leader).wait_line("ready")
-        self.assertEqual(read(cluster.client(leader), "k"), "w")
+        self.assertEqual(until_answered(cluster.client(leader), "GET", "k"), "w")
         self.assertIn("3/3 voters", cluster.run("status").stdout)
 
     def test_a_large_value_passes_in_entries_calls_and_a_snapshot(self):
@@ -57,24 +43,25 @@ class Tls(ProgramTest):
         cluster.kill("n3")
         value = " ".join(map(str, range(1_000_000)))  # more than a stream moves in three turns
         for name in ("n1", "n2"):
-            self.assertEqual(write(cluster.client(name), name, value), "OK")
+            self.assertEqual(until_answered(cluster.client(name), "SET", name, value), "OK")
         for name in ("n1", "n2"):
             self.assertEqual(cluster.client(name)("SAVE"), "OK")
         cluster.start("n3").wait_line("restored a snapshot up to")
         for key in ("n1", "n2"):
-            self.assertTrue(read(cluster.client("n3"), key) == value)
+            self.assertTrue(until_answered(cluster.client("n3"), "GET", key) == value)
 
     def test_commands_without_a_certificate_are_told_what_is_missing(self):
         cluster = self.cluster_with_certificates()
         cluster.start_all()
-        self.assertEqual(write(cluster.client("n1"), "k", "v"), "OK")
+        self.assertEqual(until_answered(cluster.client("n1"), "SET", "k", "v"), "OK")
         cluster.kill("n1")
-        self.assertEqual(write(cluster.client("n2"), "k", "w"), "OK")  # the others have a leader
+        # The others have a leader.
+        self.assertEqual(until_answered(cluster.client("n2"), "SET", "k", "w"), "OK")
         plain = self.run_program("status", "--endpoint", cluster.endpoints)
         self.assertEqual(plain.returncode, CANNOT_CONNECT)
         self.assertIn("as servers with TLS or of hashicorp/raft do", plain.stderr)
         # It cannot see whether the members still run, so it must not make a new cluster.
-        self.refused([program_test.PROGRAM, "recover", cluster.member("n1").data, "--yes"], USAGE,
+        self.refused([PROGRAM, "recover", cluster.member("n1").data, "--yes"], USAGE,
                      "does not say who it is", "--tls")
         by_environment = self.run_program("status", "--endpoint", cluster.endpoints,
                                           environment={"PROA_TLS": str(self.made / "n2")})
@@ -83,12 +70,12 @@ class Tls(ProgramTest):
     def test_recover_does_not_take_members_with_other_certificates_for_stopped(self):
         cluster = self.cluster_with_certificates()
         cluster.start_all()
-        self.assertEqual(write(cluster.client("n1"), "k", "v"), "OK")
+        self.assertEqual(until_answered(cluster.client("n1"), "SET", "k", "v"), "OK")
         cluster.kill("n1")
         other = self.directory / "other"
         self.assertEqual(self.run_program("tls", "init", other, "--cluster", cluster.list).returncode, OK)
         recover = ["recover", cluster.member("n1").data, "--yes", "--tls", other / "n1"]
-        self.refused([program_test.PROGRAM, *recover], USAGE, "may be a member that still runs",
+        self.refused([PROGRAM, *recover], USAGE, "may be a member that still runs",
                      "is not signed by a CA in ")
         cluster.kill("n2")
         cluster.kill("n3")
@@ -98,9 +85,9 @@ class Tls(ProgramTest):
         cluster = self.cluster()
         self.init(cluster)
         cluster.start_all()
-        self.assertEqual(write(cluster.client("n1"), "k", "v"), "OK")
+        self.assertEqual(until_answered(cluster.client("n1"), "SET", "k", "v"), "OK")
         cluster.kill("n1")
-        self.refused([program_test.PROGRAM, "recover", cluster.member("n1").data, "--yes", "--tls",
+        self.refused([PROGRAM, "recover", cluster.member("n1").data, "--yes", "--tls",
                       self.made / "n1"], USAGE, "may be a member that still runs")
 
     def test_the_ca_is_replaced_in_the_steps_of_the_manual(self):
@@ -117,7 +104,7 @@ class Tls(ProgramTest):
                 step(name)
                 cluster.kill(name)  # so that it needs new connections
                 cluster.start(name).wait_line("ready")
-                self.assertEqual(write(cluster.client(name), "k", name), "OK")
+                self.assertEqual(until_answered(cluster.client(name), "SET", "k", name), "OK")
 
     def test_running_servers_use_renewed_certificates(self):
         cluster = self.cluster_with_certificates()
@@ -128,7 +115,7 @@ class Tls(ProgramTest):
             cluster.running[member.name].wait_line("new connections use the changed ")
         cluster.kill("n3")
         cluster.start("n3").wait_line("ready")
-        self.assertEqual(write(cluster.client("n3"), "k", "v"), "OK")
+        self.assertEqual(until_answered(cluster.client("n3"), "SET", "k", "v"), "OK")
 
     def test_a_server_of_another_ca_stays_out_and_both_sides_say_why(self):
         cluster = self.cluster_with_certificates()
@@ -186,5 +173,4 @@ class Tls(ProgramTest):
 
 
 if __name__ == "__main__":
-    program_test.PROGRAM = sys.argv.pop(1)
-    unittest.main(verbosity=2)
+    main()
