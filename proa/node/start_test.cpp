@@ -184,9 +184,12 @@ TEST_F(Observing, TellsOfAServerThatBreaksTheProtocol) {
   const std::string leader = wait_for_leader();
   const std::string follower = other_than(leader);
   std::vector<PeerMisbehaved> seen;
+  bool observes = false;
   const Subscription subscription = nodes[follower].raft->observe_all([&](const AnyEvent& event) {
     if (const auto* told = std::get_if<PeerMisbehaved>(&event)) seen.push_back(*told);
+    observes = true;
   });
+  ASSERT_TRUE(run_until([&] { return observes; }));
 
   // A second leader of the same term.
   const Term term = nodes[leader].raft->status().term;
