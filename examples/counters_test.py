@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the two counters as README.md and docs/embedding.md describe.
+"""Runs the counter of README.md, and the one from six parts.
 
     counters_test.py COUNTER COUNTER_SIX_PARTS
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the inventory on three servers with TLS and metrics, as docs/embedding.md describes.
+"""Runs the inventory on three servers with TLS and metrics, as docs/library/start.md describes.
 
     inventory_test.py INVENTORY PROA
 """

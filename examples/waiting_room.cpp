@@ -1,4 +1,4 @@
-// A replicated waiting room and its test in the simulator (docs/testing.md).
+// A replicated waiting room and its test in the simulator (docs/library/testing.md).
 //
 //   waiting_room            tests the correct state machine
 //   waiting_room --planted  tests one with a bug, which the simulator finds

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the statements of docs/testing.md about the waiting room.
+"""Checks the statements of docs/library/testing.md about the waiting room.
 
     waiting_room_test.py WAITING_ROOM
 """

@@ -17,8 +17,8 @@ using MetricLabels = std::span<const MetricLabel>;
 
 /// Receives the library's metrics, which proa/base/metrics.hpp lists. Override the functions with
 /// labels; without that they call those of the older interface below. Texts are valid during the
-/// call only. Calls must return quickly, because most run on the loop. Threads: any, also several
-/// at once.
+/// call only. Calls must return quickly, because most run on the loop. A round of commands makes
+/// about 20 calls, whatever its size. Threads: any, also several at once.
 class MetricsSink {
  public:
   virtual ~MetricsSink() = default;

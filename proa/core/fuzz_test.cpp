@@ -174,8 +174,8 @@ class Chaos {
     changes_ = true;
     const ServerId whom = any();
     ChangeKind kind = kKinds[random_.below(std::size(kKinds))];
-    // A server without a configuration does not vote (docs/compatibility.md), so a majority must
-    // not depend on it until it has one.
+    // A server without a configuration does not vote (docs/library/hashicorp.md), so a majority
+    // must not depend on it until it has one.
     const bool knows_the_cluster = cluster_.at(whom).disk.log.last() > LogIndex{};
     if (kind == ChangeKind::add_voter && !knows_the_cluster) kind = ChangeKind::add_nonvoter;
     at_leaders([&](const ServerId& id) {

@@ -18,13 +18,23 @@ class ResponseCodec;  // proa/port/response_codec.hpp
 
 /// The part of Config that Raft::reload changes in a running node.
 struct ReloadableConfig {
-  std::uint64_t trailing_logs = 10240;  ///< entries kept in the log after a snapshot; may be 0
+  /// Entries kept in the log after a snapshot; may be 0. A leader also keeps those that a follower
+  /// needs after the snapshot that it is getting, and those that a follower lacks if it answers and
+  /// has all entries of the previous snapshot.
+  std::uint64_t trailing_logs = 10240;
   /// At least 5 ms. The check whether a snapshot is due comes after one to two times this time.
+  /// After a failed snapshot the next one begins at a later check, and not within 5 s unless this
+  /// time is shorter.
   Duration snapshot_interval = std::chrono::seconds{120};
   std::uint64_t snapshot_threshold = 8192;  ///< a snapshot is due after so many entries; may be 0
   /// At least 5 ms. For so long after it has heard a leader, a server also refuses its vote.
   Duration heartbeat_timeout = std::chrono::milliseconds{1000};
-  Duration election_timeout = std::chrono::milliseconds{1000};  ///< at least heartbeat_timeout
+  /// At least heartbeat_timeout. A leader hands over if one write of its disk takes longer and
+  /// another voter has stored more, or if its state machine makes no progress and another Proa
+  /// server has been ahead for so long. After twice this time for a write it stands down, unless it
+  /// is the only voter, and does not campaign until the write is done. On a follower, calls that
+  /// wait for such a write end with Errc::io_error. A large write gets this time for each 8 MiB.
+  Duration election_timeout = std::chrono::milliseconds{1000};
   /// A snapshot is also due after so many bytes of log, give or take an eighth, without a wait for
   /// snapshot_interval. At most this threshold stays in the log behind it. 0: one sixteenth of the
   /// disk, 1 GiB if its size is unknown.
@@ -35,7 +45,8 @@ struct ReloadableConfig {
 bool checks_snapshots_by_default();  ///< in a debug build without PROA_TESTS
 
 /// Settings of one node. Those that hashicorp/raft has too have its bounds and, except for
-/// append_entries_max (64 there), its defaults.
+/// append_entries_max (64 there), its defaults. Duration::max() as a limit, timeout or interval
+/// never passes.
 struct Config : ReloadableConfig {
   int protocol_version = 3;  ///< must be 3; messages of older versions are still decoded
   ServerId local_id = {};    ///< must not be empty
@@ -46,7 +57,7 @@ struct Config : ReloadableConfig {
   Duration leader_lease_timeout = std::chrono::milliseconds{500};
   bool pre_vote_disabled = false;  ///< then new servers do not notice a member that ran alone
   /// Votes even without any configuration, as hashicorp/raft does. A server that lost its disk can
-  /// then vote twice in a term; see docs/compatibility.md before turning it on.
+  /// then vote twice in a term; see docs/library/hashicorp.md before turning it on.
   bool vote_before_configuration = false;
   /// A server that starts as the only member of its cluster, at its listed address, begins its
   /// election at once.
@@ -61,6 +72,11 @@ struct Config : ReloadableConfig {
   /// A leader applies and answers a command once a majority has synced it, also if its own disk has
   /// not. It takes no proposals while 16 MiB are not synced here. After a crash its log may lack
   /// commands that it has answered, and that Fsm::durable_index covers.
+  ///
+  /// It helps among three voters or more. A stall after quick syncs still delays commands by up to
+  /// 20 ms. A change of the members waits for the leader's disk, and so do the commands behind it.
+  /// A snapshot is stored only when the log has its entries, and commands wait for that unless
+  /// Fsm::Snapshot::is_copy. It fails if the disk hangs or the server stops first.
   bool apply_before_sync = false;
   /// Under a steady load a leader may send commands to a majority first, if it measures that this
   /// commits more. The other voters get them within 4 ms unless the loop is blocked, and sync
@@ -84,19 +100,33 @@ struct Config : ReloadableConfig {
   /// over the same port, and looks for one for leader_wait. Set it on every server: leaders without
   /// it, and those of hashicorp/raft, refuse with Errc::unsupported_by_leader. At most
   /// inbox_requests_max and inbox_bytes_max wait for the leader, then Errc::busy.
+  ///
+  /// The leader takes each command once, and none is sent again after an unknown outcome. Changes
+  /// of one server keep their order: if a later one is taken first, the earlier one ends with
+  /// Errc::configuration_changed. A leader refuses the calls of a removed server, except commands
+  /// with `responses`. verify_leader, leadership_transfer and restore are never forwarded.
   bool forward_to_leader = false;
-  /// How long requests of a follower look for a leader that takes them, with forward_to_leader.
+  /// How long requests of a follower look for a leader that takes them, with forward_to_leader. The
+  /// leader has the rest of this time for its answer, and at least 1 s; an hour for a change of the
+  /// members; with `responses` 10 s for a command and 1 s for each MB under way. A follower that
+  /// then hears no leader for this time ends the calls whose entries it lacks. While it hears one,
+  /// they wait until it has caught up.
   Duration leader_wait = std::chrono::seconds{10};
   /// With it and forward_to_leader, a command of a follower completes as soon as the leader has
   /// applied it, with the leader's response, however far behind this server is. Set it on every
-  /// server. nullptr: it completes once this server has applied it, with its own response.
+  /// server. The follower may learn of the commit twice commit_timeout later; Raft::wait_applied
+  /// waits for that. nullptr: it completes once this server has applied it, with its own response.
   std::shared_ptr<ResponseCodec> responses = {};
   /// A text for the clients of this server while it leads, such as the address where it serves
   /// them; at most 1 KiB. Other servers that publish a text tell it with Status::leader_published
   /// and Error::leader_published.
   std::string published = {};
 
-  bool no_snapshot_restore_on_start = false;  ///< unless its state may be missing
+  /// For a state machine that loads its state by itself; give it a Fsm::durable_index. A server may
+  /// stop between storing a leader's snapshot and restoring it, so a start still restores one that
+  /// ends after that index. With index 0 it restores one whose last entry the log has not reached,
+  /// unless the directory holds nothing else.
+  bool no_snapshot_restore_on_start = false;
   bool restore_committed_logs = false;  ///< apply up to the commit index hint before create returns
   bool shutdown_on_remove = true;  ///< a leader stops once its removal or demotion is committed
   /// How long a server that stops waits for a snapshot that a threshold has begun; may be 0. Then

@@ -20,6 +20,7 @@ struct RoleChanged {
   friend bool operator==(const RoleChanged&, const RoleChanged&) = default;
 };
 
+/// Also comes if the same server leads in a new term.
 struct LeaderChanged {
   std::optional<Server> leader = {};  ///< nothing: this server knows no leader
   Term term = {};

@@ -45,8 +45,8 @@ namespace driver {
 class Probe;
 }
 
-/// One server of a cluster (paper §5). The methods name their usual errors; docs/embedding.md has
-/// all of them. Threads: any, but not from inside an Fsm.
+/// One server of a cluster (paper §5). The methods name their usual errors; docs/library/guide.md
+/// has all of them. Threads: any, but not from inside an Fsm.
 class Raft {
  public:
   /// As NewRaft of hashicorp/raft: opens the stores, restores the state from disk, and starts the
@@ -60,6 +60,9 @@ class Raft {
   /// Leaves the cluster at once and completes every open future. Must not run on the node's loop.
   /// The loop waits for running calls of stores and state machine, and for a last StableStore::set.
   /// After shutdown() there are none.
+  ///
+  /// It returns after the callbacks of these futures, which must not call this object again. The
+  /// loop destroys a state machine that has no other owner, so keep a pointer to a large one.
   ~Raft();
   Raft(const Raft&) = delete;
   Raft& operator=(const Raft&) = delete;
@@ -112,6 +115,7 @@ class Raft {
   /// As read_index, for a read that your program has sent from `follower` to this server. `term`
   /// must be the Status::term that the follower had after the read began, while it ran as the only
   /// server with its id. If the follower and this leader are a majority, no heartbeats are needed.
+  /// The term of a stopped Raft, or of a second process with that id, can give a stale read.
   Future<LogIndex> read_index_for(ServerId follower, Term term);
   /// Stores a snapshot of the state machine now, regardless of the thresholds, and compacts the
   /// log. Completes once the snapshot is durable. Errors: nothing_new_to_snapshot, busy, shutdown,
@@ -119,14 +123,26 @@ class Raft {
   Future<SnapshotMeta> snapshot();
   /// Opens a stored snapshot, for example as a backup: the newest one, or that with this
   /// SnapshotMeta::id. Read its `state` on any thread, but not on the loop. It stays readable after
-  /// newer snapshots have replaced it. Errors: snapshot_not_found, corrupt, io_error, busy,
-  /// shutdown.
+  /// newer snapshots have replaced it. During a restore it may be that snapshot, which a majority
+  /// might never get. Errors: snapshot_not_found, corrupt, io_error, busy, shutdown.
   Future<OpenSnapshot> open_snapshot(std::string id = {});
   /// Replaces the state of the whole cluster by that of a snapshot, which may come from another
   /// cluster. `source` must yield `meta.size` bytes of state. Of `meta`, only index and size are
   /// used; the configuration stays. Completes once a majority has the state. Later writes are lost.
   /// Errors: not_leader, busy, invalid_config, corrupt, io_error, and those of Fsm::restore
   /// (nothing happened); leadership_lost, shutdown (servers may differ; call it again).
+  ///
+  /// Later commands get indexes above that of `meta`. The leader's state machine gets the state
+  /// first, and linearizable reads wait until a majority has it. The leader steps down if its store
+  /// needs 30 s to close the snapshot. After a refusal by the state machine it stops if the store
+  /// cannot remove the snapshot, or if it is deposed meanwhile, and may then not start again. It
+  /// also stops if its store keeps only one snapshot and cannot read the new one; its next start
+  /// has the restored state.
+  ///
+  /// After Outcome::unknown, a server with another state than the leader fails linearizable reads
+  /// and counts for no commit. A follower stops if its store may have kept a snapshot that it has
+  /// not restored, unless a Proa leader has committed an entry after it. Start it again, and repeat
+  /// the call.
   Future<void> restore(SnapshotMeta meta, std::unique_ptr<ByteSource> source);
   /// Completes once this server has applied everything up to `index`. Errors: busy, shutdown;
   /// leadership_lost or io_error, if a hung disk or state machine keeps this server from it.
@@ -169,7 +185,8 @@ class Raft {
   Status status() const;
   /// Calls `callback` on the loop for each event. It must return quickly. The first three events
   /// are the present role, leader and configuration; NodeDied follows if the node has stopped by
-  /// itself.
+  /// itself. RoleChanged, LeaderChanged and ConfigurationChanged come once for all changes of a
+  /// turn, after status() shows them; other events may come before.
   [[nodiscard]] Subscription observe_all(Fn<void(const AnyEvent&)> callback);
 
   /// Leaves the cluster. A leader first tries to transfer its leadership, for at most three

@@ -47,7 +47,8 @@ class CallPort {
   using PacedHandler =
       Fn<void(SharedBytes body, Respond respond, std::weak_ptr<UnsentAnswers> unsent)>;
   virtual ~CallPort() = default;
-  /// Sets or replaces the handler of a kind. Raft uses the kinds 32 and 64 to 67.
+  /// Sets or replaces the handler of a kind. Raft uses the kinds 32 and 64 to 67. Programs use
+  /// kinds from 128 on, and set their handlers before Raft::create.
   virtual void on(std::uint8_t kind, Handler handler) = 0;
   /// As on(). A port that does not know its unsent answers need not implement it.
   virtual void on_paced(std::uint8_t kind, PacedHandler handler) {

@@ -35,19 +35,25 @@ class Responses {
 };
 
 /// The application's state machine. The result of apply must depend only on the state and the
-/// commands. Threads: the fsm lane, one call at a time. Snapshot::write_to runs on the snapshot
-/// lane, but on the fsm lane around a restore and for Config::check_snapshots.
+/// commands. An exception from any of its functions ends the process; the log and standard error
+/// have its text. Threads: the fsm lane, one call at a time. Snapshot::write_to runs on the
+/// snapshot lane, but on the fsm lane around a restore and for Config::check_snapshots.
 class Fsm {
  public:
+  /// A state to be written. The loop or any lane destroys it, before its Fsm.
   class Snapshot {
    public:
     virtual ~Snapshot() = default;
     /// Writes the state of the moment when Fsm::snapshot() was called. apply waits until the first
     /// call of sink.write has returned. So with a single call this may copy and write the current
     /// state; with more calls, neither apply nor restore may change what this object refers to.
+    /// Each piece of write_pieces counts as a call. It need not close the sink. After an error of
+    /// the sink, or a cancel before a close, the snapshot fails.
     virtual Result<void> write_to(SnapshotSink& sink) = 0;
-    /// True if no call of the Fsm changes what this object refers to. Then apply does not
-    /// wait for write_to. Threads: the loop or the fsm lane, before write_to.
+    /// True if no call of the Fsm changes what this object refers to. Then apply does not wait for
+    /// write_to. Without it a running server also calls write_to before each restore, and holds the
+    /// bytes in memory if they come in one call or are at most 16 MiB. Threads: the loop or the fsm
+    /// lane, before write_to.
     virtual bool is_copy() const { return false; }
   };
 
@@ -57,14 +63,27 @@ class Fsm {
   virtual void apply(std::span<const Committed> batch, Responses& responses) = 0;
   /// Returns an object that can write the present state. Quick, because apply waits for it.
   virtual Result<std::unique_ptr<Snapshot>> snapshot() = 0;
-  virtual Result<void> restore(ByteSource& source) = 0;  ///< replaces the whole state
+  /// Replaces the whole state. After a failed read of `source` the restore fails. Each call may run
+  /// on another thread, and glibc keeps the memory of an old state for each thread. jemalloc with
+  /// `background_thread:true` does not; MALLOC_ARENA_MAX=1 would stall the loop while the state is
+  /// freed.
+  ///
+  /// After an error a running server restores the state that it had, from a snapshot() taken
+  /// before, and its leader sends a snapshot again after 5 s. The server stops if the old state
+  /// fails too, or if the snapshot has replaced its only one. A crash, or the destruction of a Raft
+  /// without shutdown, can leave a refused snapshot. Each start then tries that one first, and
+  /// fails if no other is usable.
+  virtual Result<void> restore(ByteSource& source) = 0;
   /// Override this one too if the state machine must know `last`, the last entry whose effect is in
   /// the state. Proa calls only this one.
   virtual Result<void> restore(ByteSource& source, LogIndex /*last*/) { return restore(source); }
+  /// Tells the members of the cluster, in order with the commands.
   virtual void configuration_committed(LogIndex, const Configuration&) {}
   /// The last command or configuration whose effect is durable in the state machine's own storage,
   /// if it has one. At the next start, entries up to here are not applied again, and a snapshot
-  /// that holds no later ones is not restored.
+  /// that holds no later ones is not restored. restore must set this index to `last`. Until the
+  /// server has reached the index, it takes no snapshot, and Raft::snapshot fails as busy. If a
+  /// caller's new command gets an index up to it, the server stops: the storage is of another log.
   virtual LogIndex durable_index() const { return {}; }
   /// True if restore checks all bytes before it uses them, and changes nothing when it fails.
   /// The snapshot store then need not read a snapshot first to check it.

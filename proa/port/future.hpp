@@ -74,7 +74,8 @@ class [[nodiscard]] Future {
   }
 
   /// Runs `callback` on the loop at the end of a turn, never inside the call that returned the
-  /// future.
+  /// future. An exception from it ends the process. So do more than 4,194,304 tasks that wait for
+  /// the loop: limit the calls whose callback has not run yet, also those refused as busy.
   void then(Fn<void(Result<T>)> callback) { set(nullptr, std::move(callback)); }
   /// Runs `callback` on `where`, which must outlive the operation.
   void then(Executor& where, Fn<void(Result<T>)> callback) { set(&where, std::move(callback)); }

@@ -14,16 +14,19 @@ namespace proa {
 inline constexpr std::size_t kInlineWriteMax = std::size_t{1} << 20;
 
 /// The log on this server's disk. Its indexes have no gaps. Entries are added at the end and
-/// removed at either end. Blocking. Threads: open before all others; write and truncate_prefix on
-/// the log lane, prepare on the snapshot lane, read on any lane. The loop calls the functions for
-/// "any thread": they must not wait for another call. Errors: io_error, corrupt. After an error of
-/// write, truncate_prefix or prepare the store refuses every later write: the disk's contents are
-/// unknown.
+/// removed at either end. Two reads may run at once. An exception in a running node ends the
+/// process. Blocking. Threads: open before all others; write and truncate_prefix on the log lane,
+/// prepare on the snapshot lane, read on any lane. The loop calls the functions for "any thread":
+/// they must not wait for another call. Errors: io_error, corrupt. After an error of write,
+/// truncate_prefix or prepare the store refuses every later write: the disk's contents are unknown.
 class LogStore {
  public:
   virtual ~LogStore() = default;
   /// Reports first and last index, where terms start, the configurations and the commit index hint.
   /// Syncs the log first: after a crash of the process, entries may exist only in the page cache.
+  /// It may be called again before the node runs. A start fails as corrupt if the summary
+  /// contradicts itself, or if log and snapshot end earlier than at the last orderly stop and
+  /// LogSummary::rot_cut does not report that.
   virtual Result<LogSummary> open() = 0;
   /// Reads `range` from its start, up to `bytes_max` encoded bytes but at least one entry.
   /// Errors: log_not_found if the first entry is not in the log.

@@ -35,7 +35,8 @@ class TransportEvents {
 /// Sends requests to one other server. On each channel the requests arrive in their order, and so
 /// do the replies. Proa has no timer for a request or a snapshot, so the peer must fail one that
 /// makes no progress for some seconds. The reply to a snapshot comes after its restore, which may
-/// take minutes. Threads: the loop.
+/// take minutes. Requests out of order lose no data, but the leader then reports PeerLostLog.
+/// Threads: the loop.
 class Peer {
  public:
   virtual ~Peer() = default;  ///< runs every waiting callback with an error
@@ -54,8 +55,10 @@ class Peer {
   virtual void drop_connection(Channel) {}
 };
 
-/// Carries messages between the servers, and provides the runtime of the node. Threads: the loop,
-/// except runtime, local_address and the destructor.
+/// Carries messages between the servers, and provides the runtime of the node. It should carry the
+/// `header` of each message: without it nothing keeps two clusters apart, and a leader searches the
+/// log of a follower one entry at a time. Threads: the loop, except runtime, local_address and the
+/// destructor.
 class Transport {
  public:
   virtual ~Transport() = default;

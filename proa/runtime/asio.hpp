@@ -28,7 +28,9 @@ namespace proa {
 /// another thread waits for the loop, so `io` must be running then; the log says when it does not,
 /// and a call after the end of `io` ends the process with that reason, after ten times
 /// RuntimeOptions::stall_reported_after. On the loop itself a node may be created but not
-/// destroyed. A task of a lane must not be the last owner of the runtime. Errors: io_error.
+/// destroyed. A task of a lane must not be the last owner of the runtime. A handler that blocks for
+/// longer than Config::heartbeat_timeout costs a leader its leadership. Each write of the log and
+/// each call of the state machine goes to another thread and back. Errors: io_error.
 Result<std::shared_ptr<AsioRuntime>> make_runtime(boost::asio::io_context& io,
                                                   const RuntimeOptions& options = {});
 

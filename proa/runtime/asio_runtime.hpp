@@ -22,7 +22,8 @@ class AsioRuntime : public Runtime {
 };
 
 /// Starts one thread for the loop and one for the watchdog; lanes start more when they need them.
-/// Errors: io_error when the system has no thread or descriptor left.
+/// These threads block all signals but those of a crash. Errors: io_error when the system has no
+/// thread or descriptor left.
 Result<std::shared_ptr<AsioRuntime>> make_runtime(const RuntimeOptions& options = {});
 
 }  // namespace proa

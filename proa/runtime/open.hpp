@@ -23,7 +23,9 @@ struct OpenOptions {
 
   /// The servers that bootstrap the cluster, the same list on each. After that it only provides
   /// this server's address: Raft::add_voter, add_nonvoter and remove_server change the
-  /// configuration.
+  /// configuration. New founders elect no leader while they reach a listed server that has run
+  /// alone, and their calls fail with an error that names it. Empty their directories and let them
+  /// join.
   Configuration cluster = {};
   /// Do not bootstrap; wait until the leader of a running cluster adds this server. `cluster` then
   /// only provides this server's address. Set it on founders too after their first start: one that

@@ -9,9 +9,15 @@
 namespace proa {
 
 /// Options of make_runtime. The defaults suit a process with one node.
+///
+/// Nodes of many clusters can share a runtime. Then raise lane_threads_max, and lower
+/// WalOptions::segment_bytes and Config::snapshot_threshold_bytes. Give open_storage the same
+/// PosixFileSystem for all, with disk_storage_options(), so that they share buffers of 2 MiB.
 struct RuntimeOptions {
   std::shared_ptr<Logger> logger = {};  ///< nullptr: no log
-  /// Threads for all lanes of this runtime, started when they are needed.
+  /// Threads for all lanes of this runtime, started when they are needed. If so many calls of state
+  /// machines or stores are slow at once, the other nodes cannot write and lose their leadership.
+  /// One node makes up to five calls at once. Half of the threads may write or receive snapshots.
   std::size_t lane_threads_max = 8;
   /// A task of the loop or of a lane that takes longer is logged. Less than 1 ms counts as 1 ms.
   Duration stall_reported_after = std::chrono::seconds{1};

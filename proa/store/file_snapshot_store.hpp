@@ -25,7 +25,7 @@ struct FileSnapshotOptions {
 /// the other's snapshots. A new state is synced every kSyncBytes, so that a sync of the log does
 /// not wait for a large backlog of the disk. If an old snapshot cannot be removed, the next
 /// create() tries again. Once a write has failed or thrown, further writes and the first close
-/// fail. The files are described in docs/storage.md. Threads: as SnapshotStore.
+/// fail. The files are described in docs/internals/storage.md. Threads: as SnapshotStore.
 class FileSnapshotStore final : public SnapshotStore {
  public:
   static constexpr std::uint64_t kSyncBytes = std::uint64_t{8} << 20;

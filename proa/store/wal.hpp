@@ -34,8 +34,8 @@ struct WalCounters {
 };
 
 /// The log on disk, in append-only segments. write() is one batch: one write call and one sync. It
-/// never overwrites durable data. docs/storage.md describes the format, crashes and disk errors.
-/// Threads: as LogStore; counters on any.
+/// never overwrites durable data. docs/internals/storage.md describes the format, crashes and disk
+/// errors. Threads: as LogStore; counters on any.
 class Wal final : public LogStore {
  public:
   Wal(std::shared_ptr<FileSystem> files, std::string directory, WalOptions options);

@@ -22,13 +22,13 @@ class TapeDeck;
 
 /// Describes your state machine to the simulator: how to make one, which commands clients send, and
 /// what must hold. Each seed gets a new Workload, so members may store what happened. A check
-/// returns an empty text, or what is wrong. Threads: one.
+/// returns an empty text, or what is wrong; an exception counts as wrong. Threads: one.
 class Workload {
  public:
   virtual ~Workload() = default;
 
   /// Makes a state machine in its initial state. Called at each start of a process, and for
-  /// comparisons.
+  /// comparisons. Several snapshots that say is_copy may exist at once.
   virtual std::shared_ptr<Fsm> make_fsm() = 0;
   /// The next command of any client. Draw random values only from `random`, or the seed cannot be
   /// replayed.
@@ -37,6 +37,8 @@ class Workload {
   virtual std::string describe(ByteView command) const;
   /// The state, in any form that is equal on all servers after the same commands. Empty: the
   /// simulator compares the bytes of snapshots, which works if equal states write equal bytes.
+  /// States are compared at each index, or at every second, fourth or eighth, as the seed says;
+  /// less often above 4 KiB.
   virtual std::optional<std::string> state_of(const Fsm& /*fsm*/) { return std::nullopt; }
 
   /// Checks an answer that a client got.
@@ -53,7 +55,10 @@ struct ClusterOptions {
   std::size_t servers = 3;                         ///< in the first configuration; at least 1
   Duration under_fire = std::chrono::seconds{20};  ///< simulated time of the fault phase
   std::uint64_t acknowledged_at_least = 100;       ///< writes; the fault phase lasts until then
-  std::optional<Config> config = {};  ///< of every server; by default drawn from the seed
+  /// Of every server; by default drawn from the seed. shutdown_on_remove and
+  /// no_snapshot_restore_on_start stay off: removed servers return, and make_fsm gives the initial
+  /// state.
+  std::optional<Config> config = {};
   std::function<void(const std::string&)> tell = {};  ///< gets a line for each important event
   bool tell_everything = false;                       ///< also for each message
 };
@@ -146,6 +151,10 @@ std::string to_string(const Exploration& exploration);
 ///     PROA_SHRINK=300   makes a finding smaller with up to 300 attempts, and writes `proa-17.tape`
 ///     PROA_TAPE=FILE    plays this tape, and prints its events
 ///     PROA_TRACE=1      with PROA_SEED or PROA_TAPE, prints every message too
+///
+/// A smaller run may have a kind of fault that the preset lacks, so the first finding is printed
+/// too. After the end of a tape every draw gives 0: a workload that draws until two values differ
+/// cannot be shrunk there. The signal handlers that print the seed of a crash stay installed.
 Exploration explore(const ClusterOptions& options, Seeds seeds,
                     const std::function<std::unique_ptr<Workload>()>& make_workload);
 

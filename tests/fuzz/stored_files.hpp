@@ -11,7 +11,7 @@
 namespace proa::fuzz {
 
 /// A copy of a data directory whose headers, entries and footers can be changed. The offsets are
-/// those of docs/storage.md. Threads: one.
+/// those of docs/internals/storage.md. Threads: one.
 class StoredFiles {
  public:
   /// The directory must be intact.

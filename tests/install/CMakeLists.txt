@@ -1,4 +1,4 @@
-# Projects of their own that use Proa, in each way that docs/embedding.md describes. Not with sanitizers:
+# Projects of their own that use Proa, in each way that docs/library/start.md describes. Not with sanitizers:
 # each project would need the same options.
 if(PROA_SANITIZE OR NOT PROA_INSTALL)
   return()

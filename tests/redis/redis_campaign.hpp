@@ -61,6 +61,12 @@ struct CampaignReport {
 /// reply must never be read. Some keys expire, see ExpiringKeyModel. In half of the seeds the wall
 /// clocks of the servers are up to 3 s ahead or behind, and step by up to 6 s. At the end the
 /// snapshots of all servers must be equal.
+///
+/// In half of the seeds a minority has longer timeouts, so it can keep its leader while the others
+/// elect a new one. Some clients give up after 0.3 s, so that requests go on during a fault. A
+/// pipeline must never see a number fall that only grows; see also RepetitionCheck. A transaction
+/// after WATCH must not be executed if another client has changed the key, even if it was only set
+/// and deleted again. WallClocks gives the earliest and latest moment at which a key may expire.
 CampaignReport run_campaign(std::uint64_t seed, CampaignMix mix);
 
 }  // namespace proa::redis

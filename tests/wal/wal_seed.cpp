@@ -63,8 +63,8 @@ class WalRun {
                             .kind = static_cast<DiskFault::Kind>(random_.below(3))};
       files_->inject(fault);
       fault_drawn_ = true;
-      // Not covered (docs/storage.md): the process ends between a failed sync and the file
-      // `sync-failed`.
+      // Not covered (docs/internals/storage.md): the process ends between a failed sync and the
+      // file `sync-failed`.
       if (crash_at == fault.at_operation + 1) ++crash_at;
     }
     files_->crash_after(crash_at);

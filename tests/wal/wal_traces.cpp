@@ -119,7 +119,7 @@ struct WalScript {
   bool has_format_1 = false;  ///< the header of the only segment, after `before`
 };
 
-/// The offsets are those of docs/storage.md.
+/// The offsets are those of docs/internals/storage.md.
 Result<void> lower_format(SimFileSystem& files) {
   constexpr std::size_t kHeaderBytes = 68;
   constexpr std::uint64_t kBlockBytes = 4096;

@@ -11,7 +11,7 @@ namespace proa {
 
 /// A few values in one file, stored twice in different blocks. set() writes and syncs one copy,
 /// then the other: one copy is always valid, and after set() both hold the newest values, so damage
-/// to one copy cannot bring an older vote back. The format is in docs/storage.md.
+/// to one copy cannot bring an older vote back. The format is in docs/internals/storage.md.
 /// Threads: as StableStore.
 class FileStableStore final : public StableStore {
  public:

@@ -8,8 +8,8 @@
 #include "proa/base/ids.hpp"
 #include "proa/store/format/header.hpp"
 
-// The format of segments, as described in docs/storage.md. Format 1 has no short entries and is
-// read in the same way.
+// The format of segments, as described in docs/internals/storage.md. Format 1 has no short entries
+// and is read in the same way.
 namespace proa::store {
 
 inline constexpr HeaderKind kSegmentHeader{.magic = 0x53575250, .format = 2};  // "PRWS"

@@ -38,8 +38,8 @@ struct CheckCounters {
 
 /// Checks the safety properties of Raft (paper Figure 3) and the durability rules of
 /// ARCHITECTURE.md at each event. It observes the stores, transports and state machines of all
-/// servers, and keeps the first violation. Servers are numbered from 0. docs/simulator.md lists all
-/// rules. Threads: one.
+/// servers, and keeps the first violation. Servers are numbered from 0. docs/internals/simulator.md
+/// lists all rules. Threads: one.
 class Invariants {
  public:
   explicit Invariants(std::vector<Server> servers);

@@ -17,7 +17,7 @@ struct DiskPlace {
 };
 
 /// The durable parts of a log's segments. The newest segment ends before its last batch: a
-/// corrupted last batch looks like a torn write (docs/storage.md).
+/// corrupted last batch looks like a torn write (docs/internals/storage.md).
 std::vector<DiskPlace> log_at_rest(const SimDisk& disk, const std::string& directory);
 
 /// The used parts of both copies in a stable file.

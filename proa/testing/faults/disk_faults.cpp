@@ -125,7 +125,8 @@ std::vector<DiskPlace> DiskFaults::at_rest(DiskTrouble trouble, std::size_t serv
   if (trouble == DiskTrouble::corrupt_stable) return stable_at_rest(disk, kStableFile);
   std::vector<DiskPlace> places =
       snapshot_at_rest(disk, kSnapshotDirectory, cluster_.invariants().shadow(server).snapshot);
-  // A start cannot tell where the stored state of a state machine is from (docs/storage.md).
+  // A start cannot tell where the stored state of a state machine is from
+  // (docs/internals/storage.md).
   if (cluster_.invariants().allows_lost_restores())
     std::erase_if(places, [](const DiskPlace& place) { return place.path.ends_with("meta.json"); });
   return places;
