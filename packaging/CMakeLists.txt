@@ -4,9 +4,9 @@ if(TARGET proa)
   set(settings ${CMAKE_INSTALL_FULL_SYSCONFDIR}/proa/proa.toml)
   add_custom_command(
     OUTPUT proa.1
-    COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/make_manual.py
+    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/make_manual.py
             $<TARGET_FILE:proa> ${settings} > proa.1
-    DEPENDS proa make_manual.py
+    DEPENDS proa make_manual.py program_help.py ${PROJECT_SOURCE_DIR}/cli/terminal/exit.hpp
     COMMENT "Making the manual page proa(1)"
     VERBATIM)
   add_custom_target(proa_manual ALL DEPENDS proa.1)
