@@ -148,8 +148,8 @@ class Upgrade:
     def add(self, program: str, from_leader: str) -> None:
         """The new server needs a snapshot, because the leader's log does not reach back."""
         self.lead(from_leader)
-        taken = self.cluster.run("snapshot", from_leader)
-        expect(taken.returncode == OK, taken.stderr)
+        wait_until(lambda: self.cluster.run("snapshot", from_leader).returncode == OK,
+                   f"{from_leader} takes a snapshot")
         clients, peers = free_ports(2)
         self.cluster.members.append(
             Member(ADDED, clients, peers, self.cluster.directory / ADDED))
