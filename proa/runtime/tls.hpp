@@ -14,6 +14,11 @@ namespace proa {
 /// The certificates of one server, in files in PEM format. The files are read again when their
 /// content changes; open connections go on with the certificates they began with. Files that fail a
 /// handshake with themselves do not replace files that pass it.
+///
+/// That handshake checks the CA, dates, purpose, key and size (below 100 KiB) of the certificate; a
+/// second one checks `server_name`. If either fails, all three old files stay in use, the old CA
+/// too. Without `server_name`, a new certificate that lacks the host of the address is taken, with
+/// a warning. A CA in `ca_file` need not be a root.
 struct TlsOptions {
   std::string ca_file = {};           ///< the CAs that sign the certificates of all servers
   std::string certificate_file = {};  ///< of this server; intermediate CAs follow it
