@@ -5,7 +5,7 @@
 
 namespace proa::core {
 
-void Consensus::on(Instant now, const Proposed& proposed) {
+void Consensus::on(Instant, const Proposed& proposed) {
   PROA_ASSERT(proposed.count > 0);
   Leader* leader = leading();
   if (leader == nullptr) return fail_proposal(proposed.first, proposed.count, not_leader());
@@ -15,7 +15,6 @@ void Consensus::on(Instant now, const Proposed& proposed) {
   if (leader->restoring) {
     return fail_proposal(proposed.first, proposed.count, restore_in_progress());
   }
-  hold_or_release(now, *leader, proposed);
   append_own({.count = proposed.count, .kind = proposed.kind, .first_proposal = proposed.first});
 }
 
@@ -37,15 +36,14 @@ void Consensus::append_own(OwnEntries entries) {
 
 /// Commits the entries that a majority has on disk, if the last of them is of the leader's own
 /// term: entries of older terms are committed only together with such a one (paper §5.4.2, Figure
-/// 8). This server's own disk counts like any other, unless it serves reads and applies only what
-/// its disk has: a read waits until all committed entries are applied. A leader that hands over
-/// commits all it can, or its callers would not learn what became of their entries.
+/// 8). A leader that applies only what its own disk has also commits only that: a read waits until
+/// all committed entries are applied. A leader that hands over commits all it can, or its callers
+/// would not learn what became of their entries.
 void Consensus::advance_commit(Instant now) {
   Leader* leader = leading();
   if (leader == nullptr) return;
   LogIndex persisted = quorum(*leader).reached(durable_index(), &Progress::match_index);
-  if (now < leader->reads_until && !leader->transfer && !applies_before_sync())
-    persisted = std::min(persisted, durable_index());
+  if (!leader->transfer && !applies_before_sync()) persisted = std::min(persisted, durable_index());
   if (persisted < leader->first_index) return;
   if (persisted <= commit_index_) return;
   const LogIndex before = commit_index_;

@@ -91,12 +91,10 @@ std::optional<IndexRange> Consensus::take_committed() {
 Instant Consensus::deadline() const {
   const Leader* leader = leading();
   if (leader == nullptr) return election_deadline_;
-  Instant earliest = std::min(
-      {leader->lease_check_at, read_round_deadline(*leader), distant_voters_deadline(*leader)});
+  Instant earliest = std::min(leader->lease_check_at, distant_voters_deadline(*leader));
   for (const Progress& peer : leader->peers) {
     earliest = std::min({earliest, peer.heartbeat_at, peer.idle_append_at});
     if (peer.backoff_until) earliest = std::min(earliest, *peer.backoff_until);
-    if (peer.held_until) earliest = std::min(earliest, *peer.held_until);
   }
   if (leader->transfer) earliest = std::min(earliest, leader->transfer->deadline);
   return earliest;
@@ -151,7 +149,6 @@ void Consensus::reload(Instant now, const ReloadableConfig& config) {
 
 void Consensus::on(Instant now, const DeadlineReached&) {
   if (Leader* leader = leading()) {
-    check_read_round(now, *leader);
     check_peer_timers(now, *leader);
     check_transfer(now, *leader);
     check_quorum(now, *leader);

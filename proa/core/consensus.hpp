@@ -49,8 +49,6 @@ class Consensus {
   void refresh(View& view) const;
   bool leads() const { return leading() != nullptr; }
   bool transfers() const { return leads() && leading()->transfer; }
-  /// A voter waits for entries that a majority has got first.
-  bool holds_entries() const;
   ClusterId cluster() const { return hard_state_.cluster; }  ///< 0: not known yet
   LogIndex commit_index() const { return commit_index_; }
   LogIndex durable_index() const {
@@ -74,7 +72,6 @@ class Consensus {
   /// How long the network takes to a majority and back. 0 unless this server leads and its
   /// majority is distant.
   Duration distant_round_trip() const;
-  Duration round_trip_to(const PeerId& id) const;  ///< 0 if unknown
   void reload(Instant now, const ReloadableConfig& config);
 
  private:
@@ -192,7 +189,6 @@ class Consensus {
   Progress new_progress(Instant now, const Server& server);
   void check_peer_timers(Instant now, Leader& leader);
   void send_heartbeat(Instant now, Leader& leader, Progress& peer);
-  void hold_or_release(Instant now, Leader& leader, const Proposed& proposed);
   void send_entries(Leader& leader);
   bool has_entries_for(const Progress& peer) const;
   SendEntries next_append(Leader& leader, const Progress& peer) const;
@@ -218,9 +214,6 @@ class Consensus {
   bool knows_read_index(const Leader& leader) const;
   void confirm_reads();
   void start_read_round(Instant now, Leader& leader);
-  void ask_last_majority(Instant now, Leader& leader);
-  Instant read_round_deadline(const Leader& leader) const;
-  void check_read_round(Instant now, Leader& leader);
   void ask_distant_voters(Instant now, Leader& leader);
   Instant distant_voters_deadline(const Leader& leader) const;
 

@@ -61,7 +61,6 @@ TEST_F(DistantVoters, HaveTheRoundTripOfTheNearestMajority) {
   EXPECT_EQ(leader.distant_round_trip(), Duration{});
   measure(8ms, 40ms);
   EXPECT_EQ(leader.distant_round_trip(), 8ms);
-  EXPECT_EQ(leader.round_trip_to(c), 40ms);
 }
 
 TEST_F(DistantVoters, DoNotCountWhileANearOneAnswers) {

@@ -154,8 +154,7 @@ class Chaos {
   void propose() {
     at_leaders([&](const ServerId& id) {
       const auto count = static_cast<std::uint32_t>(random_.between(1, 4));
-      cluster_.step(
-          id, Proposed{.first = {next_proposal_}, .count = count, .majority_first = count > 1});
+      cluster_.step(id, Proposed{.first = {next_proposal_}, .count = count});
       next_proposal_ += count;
     });
   }

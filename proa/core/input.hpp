@@ -83,7 +83,6 @@ struct Proposed {
   ProposalId first = {};
   std::uint32_t count = 1;
   EntryKind kind = EntryKind::command;
-  bool majority_first = false;  ///< voters beyond a majority may get them after kHoldMax
 };
 
 enum class ChangeKind : std::uint8_t { add_voter, add_nonvoter, demote_voter, remove_server };
@@ -109,7 +108,6 @@ struct ReadRequested {
   ProposalId id = {};
   bool verify_only = false;
   bool unconfirmed = false;
-  bool for_follower = false;  ///< the follower waits for its own state machine
   std::optional<Confirmation> confirmed_by = {};
 };
 

@@ -49,21 +49,9 @@ constexpr int kYieldTimeouts = 4;
 constexpr std::uint64_t kNoopsPerRound = 256;
 constexpr std::uint64_t kNoopsMax = 1 << 20;
 
-/// A read round that begins within this time after the last one asks only a majority. The other
-/// voters are asked if the round is unanswered after this time.
-constexpr Duration kQuickReadRound = std::chrono::milliseconds{2};
-
-/// A leader holds entries back from a voter for this time; see Proposed::majority_first.
-constexpr Duration kHoldMax = std::chrono::milliseconds{4};
-
-/// It holds none back for this time after a caller on that voter has waited for a commit.
-constexpr Duration kCallersExpected = std::chrono::seconds{1};
-
-/// A distant voter gets so many heartbeats for reads in a round trip. A transport must take 16.
+/// A distant voter gets so many heartbeats for reads in a round trip. No voter gets one while more
+/// are unanswered. A transport must take 16.
 constexpr std::size_t kReadRoundsPerTrip = 8;
-
-/// For so long after a read, a leader may commit only what its own disk has; see advance_commit.
-constexpr Duration kReadsExpected = std::chrono::seconds{5};
 
 /// The shortest time between two checks whether a leader still hears from a majority, as
 /// hashicorp/raft's minCheckInterval.

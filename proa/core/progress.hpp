@@ -41,13 +41,11 @@ struct Progress {
   Instant goal_set_at = {};
   bool keeps_pace = false;       ///< it reached the last goal within an election timeout
   LogIndex awaited_commit = {};  ///< see CommitAwaited
-  Instant callers_until = {};    ///< kCallersExpected after the last CommitAwaited
 
   // Each of these delays the next append.
   bool waits_for_driver = false;              ///< the driver has not yet sent the last SendEntries
   bool is_in_flight = false;                  ///< a probe or a snapshot has no reply yet
   std::optional<Instant> backoff_until = {};  ///< set after a failure
-  std::optional<Instant> held_until = {};     ///< a majority gets the entries first
 
   Instant advanced_at = {};  ///< the last SendEntries, or the last append that it accepted
   /// The first of the appends and snapshots that have failed since the peer last accepted one.
@@ -71,9 +69,7 @@ struct Progress {
   bool may_run_go() const { return !cluster; }
   /// hashicorp/raft sends its id from version 1.3.7 on.
   bool runs_go() const { return may_run_go() && names_itself; }
-  bool may_send() const {
-    return !waits_for_driver && !is_in_flight && !backoff_until && !held_until;
-  }
+  bool may_send() const { return !waits_for_driver && !is_in_flight && !backoff_until; }
 
   void end_heartbeat() {
     if (open_heartbeats > 0) --open_heartbeats;  // it may have gone to an earlier address

@@ -1,6 +1,4 @@
 #include <algorithm>
-#include <utility>
-#include <vector>
 
 #include "proa/base/assert.hpp"
 #include "proa/core/consensus.hpp"
@@ -9,14 +7,14 @@
 namespace proa::core {
 namespace {
 
-bool has_answered(const Leader& leader, const Progress& peer) {
-  return leader.heartbeat_round <= peer.acknowledged_round;
+bool lacks_newest_round(const Leader& leader, const Progress& peer) {
+  return peer.has_vote() && peer.asked_round < leader.reads.newest() &&
+         peer.open_heartbeats <= kReadRoundsPerTrip;
 }
 
 /// When a voter gets a heartbeat for the newest reads, although an earlier round is unanswered.
 Instant next_read_heartbeat(const Leader& leader, const Progress& peer) {
-  const bool lacks_round = peer.has_vote() && peer.asked_round < leader.reads.newest();
-  if (!lacks_round || peer.open_heartbeats > kReadRoundsPerTrip) return Instant::never();
+  if (!lacks_newest_round(leader, peer)) return Instant::never();
   return peer.asked_at + detail::gap_between(kReadRoundsPerTrip, peer.round_trip.shortest());
 }
 
@@ -24,11 +22,9 @@ Instant next_read_heartbeat(const Leader& leader, const Progress& peer) {
 
 /// A linearizable read without a log entry (thesis §6.4): it sees all entries that are committed
 /// now, and a majority must confirm this leader afterwards.
-void Consensus::on(Instant now, const ReadRequested& requested) {
+void Consensus::on(Instant, const ReadRequested& requested) {
   Leader* leader = leading();
   if (leader == nullptr) return fail_proposal(requested.id, 1, not_leader());
-  const bool reads_here = !requested.verify_only && !requested.for_follower;
-  if (reads_here) leader->reads_until = now + kReadsExpected;
   const bool needs_no_round = requested.confirmed_by && knows_read_index(*leader) &&
                               is_confirmed(*leader, *requested.confirmed_by);
   if (needs_no_round || (requested.unconfirmed && leader->first_index <= commit_index_)) {
@@ -81,47 +77,10 @@ void Consensus::start_read_round(Instant now, Leader& leader) {
   const bool is_unanswered = confirmed_round(leader) < leader.heartbeat_round;
   if (leader.reads.empty() || is_unanswered) return;
   if (leader.reads.newest() <= leader.heartbeat_round) return;  // answered: waits for a commit
-  leader.has_unasked_voters = now < leader.quick_round_until;
-  if (leader.has_unasked_voters) {
-    ask_last_majority(now, leader);
-  } else {
-    for (Progress& peer : leader.peers) {
-      if (peer.has_vote()) send_heartbeat(now, leader, peer);
-    }
+  for (Progress& peer : leader.peers) {
+    if (lacks_newest_round(leader, peer)) send_heartbeat(now, leader, peer);
   }
   leader.heartbeat_round = leader.reads.newest();
-  leader.quick_round_until = now + kQuickReadRound;
-}
-
-/// Under a steady load of reads, the replies beyond a majority cost time and confirm nothing. So
-/// this asks only the voters that answered the last round first.
-void Consensus::ask_last_majority(Instant now, Leader& leader) {
-  std::vector<Progress*> answered;
-  for (Progress& peer : leader.peers) {
-    if (peer.has_vote() && has_answered(leader, peer)) answered.push_back(&peer);
-  }
-  // Equal times keep the order of `leader.peers`, into which all pointers point.
-  std::ranges::sort(answered, {},
-                    [](const Progress* peer) { return std::pair(peer->last_contact, peer); });
-  const Quorum voters = quorum(leader);
-  answered.resize(std::min(answered.size(), voters.voters_min - (voters.self_votes ? 1 : 0)));
-  for (Progress* peer : answered)
-    send_heartbeat(now, leader, *peer);
-}
-
-/// When to ask the other voters. A round that was answered loses its majority if the voters change.
-Instant Consensus::read_round_deadline(const Leader& leader) const {
-  const bool waits = leader.has_unasked_voters && confirmed_round(leader) < leader.heartbeat_round;
-  return waits ? leader.quick_round_until : Instant::never();
-}
-
-/// A voter of the last majority may be slow or gone.
-void Consensus::check_read_round(Instant now, Leader& leader) {
-  if (now < read_round_deadline(leader)) return;
-  leader.has_unasked_voters = false;
-  for (Progress& peer : leader.peers) {
-    if (peer.has_vote() && !has_answered(leader, peer)) send_heartbeat(now, leader, peer);
-  }
 }
 
 /// With one round at a time, a read would wait for up to two round trips.

@@ -46,19 +46,16 @@ TEST(ReadIndex, IsTheCommitIndexOnceAMajorityHasConfirmed) {
 }
 
 // A read of a committed entry would wait for that disk, because only durable entries are applied.
-TEST(ReadIndex, KeepsTheCommitIndexWithinTheLeadersDiskForAWhile) {
-  for (const Duration later : {Duration{}, kReadsExpected}) {
-    Consensus server = leader();
-    server.step(late(), ReadRequested{.id = {7}});
-    server.step(late(), Proposed{.first = {8}});
-    const Effects effects = server.take_effects();
-    const Instant now = late() + later;
-    server.step(now, acknowledged(b, carry_out(server, effects.entries_now.at(0), now)));
-    server.step(now, acknowledged(c, carry_out(server, effects.entries_now.at(1), now)));
-    EXPECT_EQ(server.view().commit_index, LogIndex{later == Duration{} ? 2U : 3U});
-    server.step(now, Persisted{effects.write->ticket});
-    EXPECT_EQ(server.take_effects().apply, (IndexRange{{3}, {3}}));
-  }
+TEST(ReadIndex, NamesNoEntryThatTheLeadersDiskLacks) {
+  Consensus server = leader();
+  server.step(late(), Proposed{.first = {8}});
+  const Effects effects = server.take_effects();
+  server.step(late(), acknowledged(b, carry_out(server, effects.entries_now.at(0), late())));
+  server.step(late(), acknowledged(c, carry_out(server, effects.entries_now.at(1), late())));
+  server.step(late(), ReadRequested{.id = {9}, .unconfirmed = true});
+  EXPECT_EQ(done(server), (std::vector{Completion{.first = {9}, .index = {2}}}));
+  server.step(late(), Persisted{effects.write->ticket});
+  EXPECT_EQ(server.take_effects().apply, (IndexRange{{3}, {3}}));
 }
 
 // The new term may come before that disk has the entry. Its caller would then get leadership_lost.
@@ -193,139 +190,25 @@ TEST(ReadIndex, DoesNotJoinARoundThatWasSent) {
   const Effects effects = server.take_effects();
   EXPECT_EQ(effects.complete, (std::vector{Completion{.first = {7}, .index = {2}}}));
   const std::vector<Sent> second = beats_in(effects);
-  ASSERT_EQ(second.size(), 1U) << "the waiting read begins the next";
+  ASSERT_EQ(second.size(), 2U) << "the waiting read begins the next";
   server.step(late(), alive(c, first.at(1)));
   EXPECT_TRUE(done(server).empty()) << "c answers the round before";
   server.step(late(), alive(b, second.at(0)));
   EXPECT_EQ(done(server), (std::vector{Completion{.first = {8}, .index = {2}}}));
 }
 
-/// The peers that get a heartbeat with the next effects, and what the heartbeats carry.
-struct Asked {
-  std::vector<ServerId> peers = {};
-  Sent what = {};
-};
-
-Asked asked_by(Consensus& server) {
-  Asked asked;
-  for (const Send& send : server.take_effects().send_now) {
-    const auto& request = std::get<SendRequest>(send);
-    asked.peers.push_back(request.to);
-    asked.what = request.what;
+// Its transport would refuse further requests, and the leader would take that for a failure.
+TEST(ReadIndex, AsksEveryVoterThatHasFewUnansweredHeartbeats) {
+  Consensus server = leader();
+  std::size_t to_c = 0;
+  for (std::uint64_t id = 1; id <= 20; ++id) {
+    server.step(late(), ReadRequested{.id = {id}});
+    const std::vector<Sent> beats = beats_in(server.take_effects());
+    to_c += beats.size() - 1;
+    server.step(late(), alive(b, beats.at(0)));
+    EXPECT_EQ(done(server).size(), 1U);
   }
-  return asked;
-}
-
-/// One read at late(), which these peers confirm.
-void read_with(Consensus& server, const std::vector<ServerId>& peers) {
-  server.step(late(), ReadRequested{.id = {7}});
-  const Sent what = asked_by(server).what;
-  for (const ServerId& peer : peers)
-    server.step(late(), alive(peer, what));
-  EXPECT_EQ(done(server).size(), 1U);
-}
-
-TEST(ReadIndex, AQuickRoundAsksOnlyTheMajorityOfTheLastOne) {
-  Consensus server = leader();
-  read_with(server, {c});
-  server.step(late() + 1ms, ReadRequested{.id = {8}});
-  const Asked asked = asked_by(server);
-  EXPECT_EQ(asked.peers, std::vector{c});
-  server.step(late() + 1ms, alive(c, asked.what));
-  EXPECT_EQ(done(server), (std::vector{Completion{.first = {8}, .index = {2}}}));
-  EXPECT_GT(server.deadline(), late() + 1ms + kQuickReadRound) << "no other voter is to be asked";
-}
-
-TEST(ReadIndex, AQuickRoundAsksTheVoterThatAnsweredFirst) {
-  Consensus server = leader();
-  server.step(late(), ReadRequested{.id = {7}});
-  const Sent what = asked_by(server).what;
-  server.step(late(), alive(c, what));
-  server.step(late() + 1ms, alive(b, what));
-  server.step(late() + 1ms, ReadRequested{.id = {8}});
-  EXPECT_EQ(asked_by(server).peers, std::vector{c});
-}
-
-TEST(ReadIndex, AQuickRoundOfFiveVotersAsksTwoAndLaterThoseThatAreSilent) {
-  Consensus server = test::server({.configuration = voters({a, b, c, d, e})});
-  server.step(late(), DeadlineReached{});
-  take_and_persist(server, late());
-  for (const ServerId& peer : {b, c}) {
-    server.step(late(), replied(peer, RequestVoteReply{.term = {2}, .granted = true},
-                                {.term = {2}, .kind = SentKind::vote}));
-  }
-  server.take_effects();
-  server.step(late(), ReadRequested{.id = {7}, .verify_only = true});
-  const Sent first = asked_by(server).what;
-  for (const ServerId& peer : {c, d, e})
-    server.step(late(), alive(peer, first));
-  server.step(late(), ReadRequested{.id = {8}, .verify_only = true});
-  const Asked second = asked_by(server);
-  EXPECT_EQ(second.peers, (std::vector{c, d}));
-  server.step(late(), alive(c, second.what));
-  server.step(late() + kQuickReadRound, DeadlineReached{});
-  EXPECT_EQ(asked_by(server).peers, (std::vector{b, d, e}));
-}
-
-TEST(ReadIndex, AQuickRoundAsksTheOthersIfItsVoterIsRemoved) {
-  Consensus server = leader();
-  read_with(server, {c});
-  read_with(server, {c});
-  server.step(late(),
-              ChangeRequested{.id = {9}, .kind = ChangeKind::remove_server, .server = {.id = c}});
-  ASSERT_EQ(server.view().latest_configuration.configuration.servers.size(), 2U);
-  server.take_effects();
-  EXPECT_EQ(server.deadline(), late() + kQuickReadRound);
-  server.step(late() + kQuickReadRound, DeadlineReached{});
-  EXPECT_EQ(asked_by(server).peers, std::vector{b});
-}
-
-TEST(ReadIndex, AQuickRoundAsksNoNonvoterAlthoughItAnsweredFirst) {
-  Configuration configuration = voters({a, b, c});
-  configuration.servers.push_back(nonvoter(d));
-  Consensus server = test::server({.configuration = configuration});
-  elect(server);
-  server.step(late(), ReadRequested{.id = {7}, .verify_only = true});
-  const Sent what = asked_by(server).what;
-  server.step(late(), alive(d, what));
-  server.step(late() + 1ms, alive(c, what));
-  server.step(late() + 1ms, ReadRequested{.id = {8}, .verify_only = true});
-  EXPECT_EQ(asked_by(server).peers, std::vector{c});
-}
-
-TEST(ReadIndex, AQuickRoundOfALeaderThatRemovesItselfAsksAWholeMajority) {
-  Consensus server = leader();
-  server.step(late(),
-              ChangeRequested{.id = {9}, .kind = ChangeKind::remove_server, .server = {.id = a}});
-  server.take_effects();
-  read_with(server, {b, c});
-  server.step(late(), ReadRequested{.id = {8}});
-  EXPECT_EQ(asked_by(server).peers, (std::vector{b, c}));
-}
-
-TEST(ReadIndex, ARoundAfterAPauseAsksEveryVoter) {
-  Consensus server = leader();
-  read_with(server, {c});
-  server.step(late() + kQuickReadRound, ReadRequested{.id = {8}});
-  EXPECT_EQ(asked_by(server).peers, (std::vector{b, c}));
-}
-
-TEST(ReadIndex, AnUnansweredQuickRoundAsksTheOtherVoters) {
-  Consensus server = leader();
-  read_with(server, {b});
-  server.step(late(), ReadRequested{.id = {8}});
-  ASSERT_EQ(asked_by(server).peers, std::vector{b});
-  const Instant due = late() + kQuickReadRound;
-  EXPECT_EQ(server.deadline(), due);
-  server.step(due - Duration{1}, DeadlineReached{});
-  EXPECT_TRUE(asked_by(server).peers.empty());
-
-  server.step(due, DeadlineReached{});
-  const Asked asked = asked_by(server);
-  EXPECT_EQ(asked.peers, (std::vector{b, c}));
-  EXPECT_GT(server.deadline(), due) << "only once";
-  server.step(due, alive(c, asked.what));
-  EXPECT_EQ(done(server), (std::vector{Completion{.first = {8}, .index = {2}}}));
+  EXPECT_EQ(to_c, kReadRoundsPerTrip) << "beside the heartbeat after the election";
 }
 
 TEST(ReadIndex, ReadsOfOneTurnShareARound) {

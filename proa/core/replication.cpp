@@ -66,7 +66,7 @@ Progress Consensus::new_progress(Instant now, const Server& server) {
           .idle_append_at = now + random_.timeout(options_.commit_timeout)};
 }
 
-/// Sends the heartbeats that are due, and lets idle appends, retries and held entries follow.
+/// Sends the heartbeats that are due, and lets idle appends and retries follow.
 void Consensus::check_peer_timers(Instant now, Leader& leader) {
   for (Progress& peer : leader.peers) {
     if (peer.heartbeat_at <= now) send_heartbeat(now, leader, peer);
@@ -75,7 +75,6 @@ void Consensus::check_peer_timers(Instant now, Leader& leader) {
       peer.idle_append_at = now + random_.timeout(options_.commit_timeout);
     }
     if (peer.backoff_until && *peer.backoff_until <= now) peer.backoff_until.reset();
-    if (peer.held_until && *peer.held_until <= now) peer.held_until.reset();
     if (peer.mode == Progress::Mode::snapshot) pass_log_of(now, leader, peer);
   }
 }
@@ -90,14 +89,6 @@ void Consensus::send_heartbeat(Instant now, Leader& leader, Progress& peer) {
        AppendEntriesRequest{.term = leader.term, .leader = options_.self, .heartbeat = true},
        {.term = leader.term, .round = peer.asked_round, .kind = SentKind::heartbeat});
   peer.heartbeat_at = now + random_.timeout(options_.heartbeat_timeout / 10);
-}
-
-Duration Consensus::round_trip_to(const PeerId& id) const {
-  const Leader* leader = leading();
-  if (leader == nullptr) return {};
-  const auto peer = std::ranges::find_if(
-      leader->peers, [&](const Progress& known) { return known.server.id == id; });
-  return peer == leader->peers.end() ? Duration{} : peer->round_trip.shortest();
 }
 
 /// A majority needs the round trip of a peer if the nearer peers are too few.
@@ -119,30 +110,6 @@ Duration Consensus::distant_round_trip() const {
 bool Consensus::has_entries_for(const Progress& peer) const {
   return log_.first_index() <= peer.next_index &&
          log_.term_at(previous(peer.next_index)).has_value();
-}
-
-/// Chooses the voters that get the proposed entries later, before these are appended. The others
-/// must be a majority whose disks have all earlier entries. A voter that catches up is never held.
-void Consensus::hold_or_release(Instant now, Leader& leader, const Proposed& proposed) {
-  const auto is_majority_without = [&](const Progress& held) {
-    return quorum(leader).meets(durable_index() == last_index(), [&](const Progress& peer) {
-      return &peer != &held && peer.may_send() && peer.match_index == last_index();
-    });
-  };
-  for (Progress& peer : leader.peers) {
-    const bool may_wait = proposed.majority_first && peer.has_vote() && peer.callers_until <= now;
-    if (!may_wait || !is_majority_without(peer)) {
-      peer.held_until.reset();
-    } else if (!peer.held_until && peer.mode == Progress::Mode::pipeline &&
-               last_index() < peer.next_index) {
-      peer.held_until = now + kHoldMax;
-    }
-  }
-}
-
-bool Consensus::holds_entries() const {
-  const auto is_held = [](const Progress& peer) { return peer.held_until.has_value(); };
-  return leads() && std::ranges::any_of(leading()->peers, is_held);
 }
 
 /// Gives the driver one SendEntries or SendSnapshot for each peer that may get one. The next one
@@ -290,13 +257,11 @@ void Consensus::on(Instant now, const Replied<AppendEntriesReply>& replied) {
   }
 }
 
-void Consensus::on(Instant now, const CommitAwaited& awaited) {
+void Consensus::on(Instant, const CommitAwaited& awaited) {
   Leader* leader = leading();
   Progress* peer = leader == nullptr ? nullptr : leader->find(awaited.by);
   if (peer == nullptr) return;
   peer->awaited_commit = std::max(peer->awaited_commit, awaited.index);
-  peer->callers_until = now + kCallersExpected;
-  peer->held_until.reset();
   if (awaited.index <= commit_index_) peer->idle_append_due = true;
 }
 

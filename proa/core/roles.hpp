@@ -68,10 +68,7 @@ struct Leader {
   std::vector<Progress> peers = {};  ///< all other servers, in the order of the configuration
   Instant lease_check_at = {};
   Reads reads = {};
-  Instant reads_until = {};         ///< kReadsExpected after the last read
-  ReadRound heartbeat_round = {};   ///< the newest read round that got heartbeats of its own
-  Instant quick_round_until = {};   ///< kQuickReadRound after that round began
-  bool has_unasked_voters = false;  ///< in that round
+  ReadRound heartbeat_round = {};  ///< the newest read round that got heartbeats of its own
   std::optional<Transfer> transfer = {};
   std::optional<Restoring> restoring = {};
   LogIndex restored = {};  ///< the end of the last snapshot of a user in this term

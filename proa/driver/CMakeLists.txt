@@ -10,8 +10,8 @@ proa_library(driver
           forward/leader_link.cpp
           log/hard_state.cpp log/log_cache.cpp log/log_writer.cpp log/read_entries.cpp log/slow_writes.cpp
           peers/header_check.cpp peers/open_requests.cpp peers/peer_link.cpp peers/peer_links.cpp
-          rounds/proposal_batcher.cpp rounds/proposer.cpp rounds/round_gathering.cpp rounds/round_pausing.cpp
-          rounds/round_splitting.cpp rounds/round_times.cpp rounds/trials.cpp
+          rounds/proposal_batcher.cpp rounds/proposer.cpp
+          rounds/round_times.cpp
           snapshots/snapshot_installer.cpp snapshots/snapshot_pause.cpp snapshots/snapshot_receiver.cpp
           snapshots/snapshot_sender.cpp snapshots/snapshot_taker.cpp snapshots/state_copier.cpp
           snapshots/user_restore.cpp
@@ -21,11 +21,10 @@ proa_library(driver
           callers/inbox_test.cpp callers/pending_callers_test.cpp callers/pending_entries_test.cpp
           callers/queries_test.cpp
           forward/command_queue_test.cpp forward/follower_order_test.cpp
-          log/hard_state_test.cpp log/log_cache_test.cpp log/read_entries_test.cpp log/read_load_test.cpp
+          log/hard_state_test.cpp log/log_cache_test.cpp log/read_entries_test.cpp
           log/slow_writes_test.cpp
           peers/header_check_test.cpp peers/peer_link_test.cpp
-          rounds/majority_first_test.cpp rounds/proposal_batcher_test.cpp rounds/round_gathering_test.cpp
-          rounds/round_pausing_test.cpp rounds/round_splitting_test.cpp
+          rounds/proposal_batcher_test.cpp
           snapshots/snapshot_installer_test.cpp snapshots/snapshot_pause_test.cpp
           snapshots/snapshot_taker_test.cpp snapshots/user_restore_test.cpp
           tests/driver_calls_test.cpp tests/driver_forwarding_test.cpp tests/driver_installs_test.cpp

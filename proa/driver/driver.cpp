@@ -52,7 +52,6 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
                  .logs = parts_.logs,
                  .requests_max = parts_.config.inbox_requests_max,
                  .bytes_max = parts_.config.inbox_bytes_max,
-                 .majority_first = parts_.config.majority_first,
                  .sizes = parts_.round_sizes,
                  .metrics = parts_.config.metrics,
                  .logger = parts_.config.logger},
@@ -252,9 +251,9 @@ void Driver::measure_turn() {
 }
 
 /// The order matters. Callers of the log cache need the appended entries. No message depends on
-/// this turn's write, so messages leave before a write that may block the loop. A leader's large
-/// write blocks nothing and begins first. A leader's callers wait for committed entries to be
-/// applied; of a follower, the leader waits for the write.
+/// this turn's write, so messages leave before a write that may block the loop. A write on
+/// another thread blocks nothing and begins first. A leader's callers wait for committed entries to
+/// be applied; of a follower, the leader waits for the write.
 void Driver::carry_out(core::Effects& effects) {
   // A leader's entries come after those of earlier callers. A follower's entries end the callers at
   // their indexes, so the callers of these very entries are added afterwards.
@@ -266,10 +265,9 @@ void Driver::carry_out(core::Effects& effects) {
     std::optional<EntryView> entries = log_cache_.view(effects.write->append);
     PROA_ASSERT(entries.has_value());
     snapshot_taker_.on_appended(kWriteBytesMin + entries->encoded_bytes());
-    writer_.add(*std::move(effects.write), *std::move(entries),
-                {.leads = core_.leads(), .may_lag = core_.applies_before_sync()});
+    writer_.add(*std::move(effects.write), *std::move(entries), core_.leads());
   }
-  writer_.start_if_large();
+  writer_.start_unless_short();
 
   for (core::Send& message : effects.send_now)
     send(std::move(message));
@@ -441,7 +439,6 @@ ResourceUse Driver::resource_use() const {
           .inbox_calls = inbox.calls,
           .open_waiters = callers_.entries().size(),
           .open_rounds = proposer_.open_rounds(),
-          .splits_rounds = proposer_.splits_rounds(),
           .open_calls = callers_.open_calls(),
           .running_queries = queries_.running(),
           .applied_waits = callers_.applied_waits(),
@@ -454,8 +451,6 @@ ResourceUse Driver::resource_use() const {
           .open_requests = requests_.size(),
           .links = links_.size(),
           .requests_on_a_link = links_.most_unanswered(),
-          .has_distant_rounds = proposer_.overlaps_rounds(),
-          .holds_entries = core_.holds_entries(),
           .parts_read_ahead = applier_.parts_read_ahead()};
 }
 

@@ -145,7 +145,6 @@ class Driver final : public std::enable_shared_from_this<Driver>,
 
   // driver_calls.cpp
   void take(Call& call);
-  void note_read();
   void start_queries();
   void read_again(Queries::All queries);
   void restore(RestoreCall call);

@@ -5,30 +5,13 @@
 #include "proa/driver/turn/errors.hpp"
 
 namespace proa::driver {
-namespace {
-
-bool is_read(const Call& call) {
-  return std::holds_alternative<ReadCall>(call) || std::holds_alternative<ReadIndexCall>(call) ||
-         std::holds_alternative<VerifyCall>(call);
-}
-
-}  // namespace
 
 void Driver::take_calls() {
   if (!running()) return;
-  bool reads = false;
-  for (Call& call : parts_.inbox->take_calls()) {
-    reads = reads || is_read(call);
+  for (Call& call : parts_.inbox->take_calls())
     take(call);
-  }
   callers_.request_reads();
-  if (reads) note_read();
   request_turn();
-}
-
-void Driver::note_read() {
-  writer_.reads().on_read(parts_.runtime->now());
-  if (core_.leads() && applier_.applied() < view_.last_log.index) writer_.reads().on_overlap();
 }
 
 void Driver::start_queries() {

@@ -23,10 +23,10 @@ std::optional<Error> Driver::refusal_for(const ServerId& follower) const {
 }
 
 /// The order comes first: a copy of the command may have been taken, and then no other refusal
-/// would be true. Followers of earlier versions send no session.
+/// would be true.
 std::optional<Error> Driver::refusal_of(const FollowerSession& from,
                                         const ForwardedCommand& command) {
-  if (!from.follower.value.empty() && !follower_order_.take(from, command.number)) {
+  if (!follower_order_.take(from, command.number)) {
     return Error{.code = Errc::busy,
                  .outcome = Outcome::unknown,
                  .detail = "the command arrived twice, or after a later one"};
@@ -97,7 +97,6 @@ void Driver::read_index_for(const core::Confirmation& by, LogIndex committed, On
     done(fail(other_data_error("it has committed index " + to_string(committed) + " of " +
                                to_string(*index))));
   };
-  note_read();
   callers_.read_index_for_follower(by, index_for(by.follower, committed, std::move(checked)));
 }
 

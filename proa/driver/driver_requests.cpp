@@ -33,11 +33,8 @@ void Driver::on_request(Request&& request, Respond respond) {
     return respond(Reply{RequestPreVoteReply{
         .header = {.cluster = core_.cluster(), .server = parts_.config.local_id}}});
   }
-  if (const auto* append = std::get_if<AppendEntriesRequest>(&request)) {
+  if (const auto* append = std::get_if<AppendEntriesRequest>(&request))
     note_leader(append->term, append->header);
-    if (append->heartbeat)
-      writer_.reads().on_heartbeat(parts_.runtime->now(), parts_.config.heartbeat_timeout);
-  }
   requests_.receive(std::move(request), std::move(respond));
 }
 

@@ -78,11 +78,6 @@ struct Config : ReloadableConfig {
   /// A snapshot is stored only when the log has its entries, and commands wait for that unless
   /// Fsm::Snapshot::is_copy. It fails if the disk hangs or the server stops first.
   bool apply_before_sync = false;
-  /// Under a steady load a leader may send commands to a majority first, if it measures that this
-  /// commits more. The other voters get them within 4 ms unless the loop is blocked, and sync
-  /// several rounds at once. If the leader fails meanwhile, fewer servers can win the election,
-  /// which then takes longer.
-  bool majority_first = true;
 
   /// Proposals that may wait in the queue; one more fails with Errc::busy. A leader also stops
   /// taking proposals from the queue while this many of its entries are not applied on this server,

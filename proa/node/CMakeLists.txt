@@ -9,6 +9,6 @@ proa_library(node
           late_check_test.cpp leader_text_test.cpp live_bootstrap_test.cpp log_end_test.cpp
           many_callers_test.cpp membership_test.cpp metrics_test.cpp open_snapshot_test.cpp
           own_storage_test.cpp publisher_test.cpp raft_test.cpp read_test.cpp recover_test.cpp
-          response_sender_test.cpp restore_test.cpp start_test.cpp status_test.cpp steady_load_test.cpp
+          response_sender_test.cpp restore_test.cpp start_test.cpp status_test.cpp
           stop_test.cpp stored_configuration_test.cpp transfer_test.cpp without_faults_test.cpp
   TEST_DEPS store testing transport)

@@ -91,7 +91,6 @@ struct DistantServersWithSlowDisks : SimulatedServers {
 
   void SetUp() override {
     found({.adjust = [](testing::SimClusterOptions& options) {
-      // The slow round at the end of a segment would also gather the callers.
       options.segment_bytes = std::uint64_t{16} << 20;
       options.runtime.inline_percent.fill(0);
       options.runtime.task_max.fill(10us);
@@ -102,22 +101,15 @@ struct DistantServersWithSlowDisks : SimulatedServers {
     leader = wait_for_leader();
     run_for(1s);
   }
-  /// A caller that waits sends again up to 0.3 ms after its answer.
-  void propose(bool waits) {
-    ++open;
-    auto done = [this, waits, began = cluster->scheduler().now()](const Result<Applied>& applied) {
-      EXPECT_TRUE(applied);
-      times.push_back(cluster->scheduler().now() - began);
-      cluster->scheduler().after(times.size() % 7 * 50us, 0, [this, waits] {
+  void send_commands() {
+    for (int number = 0; number < 2000; ++number) {
+      ++open;
+      auto done = [this, began = cluster->scheduler().now()](const Result<Applied>& applied) {
+        EXPECT_TRUE(applied);
+        times.push_back(cluster->scheduler().now() - began);
         --open;
-        if (waits && times.size() < kCommands) propose(true);
-      });
-    };
-    raft(leader).apply(bytes_of(std::int64_t{1})).then(std::move(done));
-  }
-  void send_independently(std::size_t commands) {
-    for (std::size_t number = 0; number < commands; ++number) {
-      propose(false);
+      };
+      raft(leader).apply(bytes_of(std::int64_t{1})).then(std::move(done));
       run_for(700us);
     }
   }
@@ -128,7 +120,6 @@ struct DistantServersWithSlowDisks : SimulatedServers {
     return std::reduce(later.begin(), later.end()) / std::ssize(later);
   }
 
-  static constexpr std::size_t kCommands = 2000;
   std::size_t leader = 0;
   std::size_t open = 0;
   std::vector<Duration> times;
@@ -137,18 +128,8 @@ INSTANTIATE_TEST_SUITE_P(Seeds, DistantServersWithSlowDisks, ::testing::Values(1
 
 // With one round at a time, a command would wait for half a round.
 TEST_P(DistantServersWithSlowDisks, OverlapTheRoundsOfIndependentCallers) {
-  send_independently(kCommands);
+  send_commands();
   EXPECT_LT(mean_time(), kRound * 14 / 10);
-}
-
-// In three rounds that overlap, each caller would take the time of three syncs.
-TEST_P(DistantServersWithSlowDisks, GatherCallersThatWaitInOneRoundAgain) {
-  send_independently(kCommands / 8);
-  for (int caller = 0; caller < 6; ++caller) {
-    propose(true);
-    run_for(kRound / 6);
-  }
-  EXPECT_LT(mean_time(), kRound * 12 / 10);
 }
 
 }  // namespace

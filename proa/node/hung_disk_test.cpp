@@ -18,7 +18,7 @@ struct AHungDisk : SimulatedServers {
       count += status(server).role == Role::leader ? 1 : 0;
     return count;
   }
-  /// Founds a cluster whose leader hangs in a write that is committed. Returns the leader.
+  /// Founds a cluster whose leader hangs in a write that its followers have. Returns the leader.
   std::size_t found_with_an_open_write() {
     found({});
     const std::size_t leader = wait_for_leader();
@@ -42,12 +42,11 @@ TEST_P(AHungDisk, CostsItsServerTheLeadershipAndNothingElse) {
   run_for(300ms);
   ASSERT_TRUE(limited->has_value()) << "within ends in time";
   EXPECT_EQ((*limited)->error().code, Errc::deadline);
-  EXPECT_EQ(status(before).commit_index, status(before).last_log.index);
-  EXPECT_LT(status(before).durable_index, status(before).commit_index);
+  EXPECT_LT(status(before).durable_index, status(before).last_log.index);
 
   ASSERT_TRUE(run_until([&] { return cluster->leader() != before; }, 2s));
   ASSERT_TRUE(run_until([&] { return hanging->has_value(); }, 100ms));
-  ASSERT_FALSE(**hanging) << "it was committed, but not applied here";
+  ASSERT_FALSE(**hanging) << "it was not applied here";
   EXPECT_EQ((*hanging)->error().code, Errc::leadership_lost);
   EXPECT_EQ((*hanging)->error().outcome, Outcome::unknown);
   EXPECT_EQ(status(before).role, Role::follower);
@@ -62,27 +61,22 @@ TEST_P(AHungDisk, CostsItsServerTheLeadershipAndNothingElse) {
   EXPECT_EQ(leaders(), 1U);
 }
 
-// A read waits for the entries that are committed.
 TEST_P(AHungDisk, DoesNotKeepReadsWaiting) {
   const std::size_t leader = found_with_an_open_write();
   const auto read =
       watch(raft(leader).read(ReadLevel::linearizable, [&] { return total(leader); }));
-  ASSERT_TRUE(run_until([&] { return read->has_value(); }, 3s));
-  ASSERT_FALSE(**read);
-  EXPECT_EQ((*read)->error().code, Errc::leadership_lost);
-  EXPECT_EQ((*read)->error().outcome, Outcome::not_executed);
+  ASSERT_TRUE(run_until([&] { return read->has_value(); }, 100ms));
+  ASSERT_TRUE(**read);
+  EXPECT_EQ(***read, 1);
 }
 
 TEST_P(AHungDisk, DoesNotKeepCallersWaitingForAnIndex) {
   const std::size_t leader = found_with_an_open_write();
-  const auto read = watch(raft(leader).read_index());
-  const auto wait = watch(raft(leader).wait_applied(status(leader).commit_index));
-  ASSERT_TRUE(run_until([&] { return read->has_value() && wait->has_value(); }, 3s));
-  for (const auto& ended : {*read, *wait}) {
-    ASSERT_FALSE(*ended);
-    EXPECT_EQ(ended->error().code, Errc::leadership_lost);
-    EXPECT_EQ(ended->error().outcome, Outcome::not_executed);
-  }
+  const auto wait = watch(raft(leader).wait_applied(status(leader).last_log.index));
+  ASSERT_TRUE(run_until([&] { return wait->has_value(); }, 3s));
+  ASSERT_FALSE(**wait);
+  EXPECT_EQ((*wait)->error().code, Errc::leadership_lost);
+  EXPECT_EQ((*wait)->error().outcome, Outcome::not_executed);
 }
 
 TEST_P(AHungDisk, OfAFollowerEndsTheCallsThatWaitForIt) {

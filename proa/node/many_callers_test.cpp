@@ -1,7 +1,5 @@
-#include <algorithm>
 
 #include "proa/base/detail/recorded_metrics_test.hpp"
-#include "proa/driver/rounds/round_splitting.hpp"
 #include "proa/driver/turn/round_sizes.hpp"
 #include "proa/node/detail/cluster_fixture_test.hpp"
 
@@ -10,17 +8,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// So many callers that the leader tries to split their commands into two rounds. Each caller
+/// The callers of two full rounds. Each caller
 /// proposes its next command when the last one has completed.
 struct ManyCallers : SimulatedServers {
-  static constexpr std::size_t kCallers = driver::RoundSizes{}.split_commands;
+  static constexpr std::size_t kCallers = 2 * driver::RoundSizes{}.round_commands;
 
-  void start(Duration sync) {
+  void SetUp() override {
     found({.adjust = [&](testing::SimClusterOptions& options) {
       options.config.metrics = metrics;
       options.config.snapshot_threshold = UINT32_MAX;
       options.segment_bytes = std::uint64_t{1} << 20;
-      options.disk.sync_min = options.disk.sync_max = sync;
+      options.disk.sync_min = options.disk.sync_max = 100us;
     }});
     leader = wait_for_leader();
     for (std::size_t caller = 0; caller < kCallers; ++caller)
@@ -57,8 +55,7 @@ struct ManyCallers : SimulatedServers {
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, ManyCallers, ::testing::Values(1, 2, 3));
 
-TEST_P(ManyCallers, AreAllAnsweredWhenTheLoadEndsWhileRoundsAreSplit) {
-  start(100us);
+TEST_P(ManyCallers, AreAllAnsweredWhenTheLoadEndsDuringTwoRounds) {
   run_until_two_rounds_are_open();
   stopped = true;
   ASSERT_TRUE(run_until([this] { return open == 0; }, 50ms));
@@ -67,7 +64,6 @@ TEST_P(ManyCallers, AreAllAnsweredWhenTheLoadEndsWhileRoundsAreSplit) {
 }
 
 TEST_P(ManyCallers, LoseNoAcknowledgedCommandWithTheLeaderOfTwoRounds) {
-  start(100us);
   run_until_two_rounds_are_open();
   cut_off(leader);
   ASSERT_TRUE(run_until([this] { return open == 0 && cluster->leader() != leader; }));
@@ -79,7 +75,6 @@ TEST_P(ManyCallers, LoseNoAcknowledgedCommandWithTheLeaderOfTwoRounds) {
 }
 
 TEST_P(ManyCallers, AreAllAnsweredWhenTheLeaderOfTwoRoundsHandsOver) {
-  start(100us);
   run_until_two_rounds_are_open();
   ASSERT_TRUE(await(raft(leader).leadership_transfer()));
   ASSERT_TRUE(run_until([this] { return open == 0; }));
@@ -90,24 +85,11 @@ TEST_P(ManyCallers, AreAllAnsweredWhenTheLeaderOfTwoRoundsHandsOver) {
 }
 
 TEST_P(ManyCallers, GoOnWhileAServerIsRemovedBetweenTwoRounds) {
-  start(100us);
   run_until_two_rounds_are_open();
   ASSERT_TRUE(await(raft(leader).remove_server(server(follower(leader)).id, {})));
   const std::int64_t more = acknowledged + 4 * std::int64_t{kCallers};
   EXPECT_TRUE(run_until([&] { return acknowledged > more; }));
   EXPECT_EQ(open, kCallers);
-}
-
-// Two rounds take twice as long as one if the syncs take all the time.
-TEST_P(ManyCallers, ShareOneRoundAgainAfterATrialOnSlowDisks) {
-  start(10ms);
-  run_until_two_rounds_are_open();
-  const std::int64_t period = driver::RoundSplitting::kPeriodRounds * kCallers;
-  const std::int64_t before = acknowledged;
-  ASSERT_TRUE(run_until([&] { return acknowledged > before + 2 * period; }));
-  metrics->forget();
-  ASSERT_TRUE(run_until([&] { return acknowledged > before + 3 * period; }));
-  EXPECT_EQ(std::ranges::min(metrics->values(round_entries)), kCallers);
 }
 
 }  // namespace

@@ -139,7 +139,7 @@ TEST_F(Recovery, RenewsAnIdentityThatOnlyTheSnapshotHas) {
 
   MemoryStableStore other;  // of a server that knows it
   ASSERT_TRUE(driver::save(other, HardState{.term = {7}, .cluster = {7}}));
-  ASSERT_TRUE(driver::renew_cluster(other, alone(), {3}));
+  ASSERT_TRUE(driver::renew_cluster(other, alone(), {3}, {}, 1));
   EXPECT_EQ(driver::load_hard_state(other)->cluster, renewed);
 }
 

@@ -22,7 +22,6 @@ StorageOptions disk_storage_options() {
   StorageOptions options;
   options.log.seed = detail::system_seed();
   options.snapshots.unix_milliseconds = [] { return unix_milliseconds_now(); };
-  options.snapshots.now = [] { return detail::boot_time(); };
   return options;
 }
 

@@ -16,7 +16,7 @@ Result<Storage> open_storage(const std::string& directory);
 /// Reads the file at `path` as parse_peers_json does. Blocking. Errors: invalid_config, io_error.
 Result<Configuration> read_peers_json(const std::string& path);
 
-/// The options that open_storage(directory) uses: this machine's clocks and a random seed.
+/// The options that open_storage(directory) uses: this machine's clock and a random seed.
 StorageOptions disk_storage_options();
 
 }  // namespace proa

@@ -312,10 +312,6 @@ TEST(Open, NoCallbackRunsAfterTheNodeIsDestroyed) {
   }
 }
 
-TEST(DiskStorageOptions, LetTheSnapshotStoreTimeItsSyncs) {
-  EXPECT_TRUE(disk_storage_options().snapshots.now);
-}
-
 TEST(PeersJsonFile, IsReadFromDisk) {
   detail::TemporaryDirectory directory;
   const std::string path = directory / "peers.json";

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "proa/base/fn.hpp"
-#include "proa/base/time.hpp"
 #include "proa/port/file_system.hpp"
 #include "proa/port/snapshot_store.hpp"
 
@@ -16,24 +15,17 @@ struct FileSnapshotOptions {
   Fn<std::int64_t()> unix_milliseconds = {};
   /// For tests: a small state gets a late check too, see FileSnapshotStore::kLateCheckBytesMin.
   bool checks_small_states_late = false;
-  /// Times the syncs of a copy, see FileSnapshotStore::kCopySyncTime. It must be thread-safe, and
-  /// callable as long as a sink exists. Without it a copy is synced like any other state.
-  Fn<Instant()> now = {};
+};
 };
 
 /// Snapshots in the directory layout of hashicorp/raft's FileSnapshotStore: either program reads
-/// the other's snapshots. A new state is synced every kSyncBytes, so that a sync of the log does
+/// the other's snapshots. The state is synced every kSyncBytes, so that a sync of the log does
 /// not wait for a large backlog of the disk. If an old snapshot cannot be removed, the next
 /// create() tries again. Once a write has failed or thrown, further writes and the first close
 /// fail. The files are described in docs/internals/storage.md. Threads: as SnapshotStore.
 class FileSnapshotStore final : public SnapshotStore {
  public:
   static constexpr std::uint64_t kSyncBytes = std::uint64_t{8} << 20;
-  /// A copy is a state of known size, from a leader or a backup. Between two of its syncs lie as
-  /// many bytes as the last sync would have taken in this time, from kSyncBytes to the maximum.
-  /// The close syncs no more than that of a new state.
-  static constexpr Duration kCopySyncTime = std::chrono::milliseconds{50};
-  static constexpr std::uint64_t kCopySyncBytesMax = std::uint64_t{32} << 20;
   /// A smaller state is always checked first: that takes less time than one failed transfer.
   static constexpr std::uint64_t kLateCheckBytesMin = std::uint64_t{4} << 20;
 

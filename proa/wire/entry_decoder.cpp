@@ -2,7 +2,6 @@
 #include <type_traits>
 
 #include "proa/base/detail/byte_order.hpp"
-#include "proa/base/detail/prefetch.hpp"
 #include "proa/wire/entry_codec.hpp"
 #include "proa/wire/entry_layout.hpp"
 #include "proa/wire/msgpack_reader.hpp"
@@ -158,7 +157,6 @@ Failure not_consecutive(const Entry& before, const Entry& entry) {
 [[gnu::flatten]] bool read_entry(MsgpackReader& in, std::vector<Entry>& entries) {
   UsualForm usual{in.rest()};
   if (usual.read()) {
-    prefetch_later_element(entries);
     entries.push_back(usual.entry());
     in.advance(entries.back().head.size());
     return true;

@@ -2,7 +2,6 @@
 #include <cstring>
 
 #include "proa/base/detail/byte_order.hpp"
-#include "proa/base/detail/prefetch.hpp"
 #include "proa/wire/buffer_writer.hpp"
 #include "proa/wire/entry_codec.hpp"
 #include "proa/wire/entry_layout.hpp"
@@ -109,9 +108,7 @@ std::shared_ptr<const EntryBlock> encode_block(std::span<const NewEntry> entries
   block->entries.reserve(entries.size());
   for (const NewEntry& entry : entries) {
     if (!opening.is_for(entry.appended_at)) opening = Opening{entry.appended_at};
-    prefetch_later_element(block->entries);
-    const Entry& written = block->entries.emplace_back(write_entry(out, entry, opening));
-    prefetch_later_bytes({out.at(), buffer.get() + bytes}, written.head.size());
+    block->entries.emplace_back(write_entry(out, entry, opening));
   }
   PROA_ASSERT(out.at() == buffer.get() + bytes);
   const ByteView written{buffer.get(), bytes};

@@ -4,7 +4,6 @@
 #include <type_traits>
 #include <utility>
 
-#include "proa/base/detail/prefetch.hpp"
 #include "proa/wire/buffer_writer.hpp"
 #include "proa/wire/entry_codec.hpp"
 #include "proa/wire/entry_layout.hpp"
@@ -254,8 +253,6 @@ class BlockFiller {
       result.strings = std::make_unique_for_overwrite<std::byte[]>(entries.encoded_bytes());
       unused = result.strings.get();
     }
-    prefetch_later_bytes({unused, result.strings.get() + entries.encoded_bytes()},
-                         parts->data.size());
     std::memcpy(unused, parts->data.data(), parts->data.size());
     add(result, {unused, parts->data.size()});
     unused += parts->data.size();

@@ -33,7 +33,6 @@ RaftReplica::~RaftReplica() {
     events_ = {};
     expirer_.reset();
     leader_.reset();
-    read_indexes_.reset();
     store_reads_.reset();
   };
   Runtime& runtime = *parts_.runtime;
@@ -45,10 +44,6 @@ void RaftReplica::start() {
   events_ = raft().observe_all([weak](const AnyEvent&) {
     if (const auto self = weak.lock()) self->on_raft_event();
   });
-  read_indexes_ =
-      std::make_shared<ReadIndexBatcher>(parts_.runtime, [weak](ReadIndexBatcher::Done done) {
-        if (const auto self = weak.lock()) self->request_read_index(std::move(done));
-      });
   auto on_lane = [weak, runtime = parts_.runtime](Fn<void()> task, StoreReads::Done done) {
     if (const auto self = weak.lock())
       return self->raft().read(ReadLevel::stale, std::move(task)).then(std::move(done));

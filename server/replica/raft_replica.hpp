@@ -13,7 +13,6 @@
 #include "server/replica/forwarded_messages.hpp"
 #include "server/replica/large_answers.hpp"
 #include "server/replica/proposed_writes.hpp"
-#include "server/replica/read_index_batcher.hpp"
 #include "server/replica/replica.hpp"
 #include "server/replica/store_answers.hpp"
 #include "server/replica/store_reads.hpp"
@@ -87,14 +86,12 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void try_read(PendingReads reads);
   void retry_read(PendingReads reads, Error why);
   void read_on_leader(PendingReads reads);
-  void announce_reads();
   void read_through_leader(PendingReads reads);
   void read_once_applied(LogIndex index, WallTime now, PendingReads reads);
   void answer_from_store(PendingReads reads, WallTime now);
   void pass_on(Answers answers, PendingReads reads, WallTime now);
   void read_once_expired(PendingReads reads);
-  void request_read_index(ReadIndexBatcher::Done done);
-  void await_as_leader(Future<LogIndex> index, ReadIndexBatcher::Done done);
+  Result<LogIndex> if_leader(Result<LogIndex> index) const;
   void on_forwarded_read(const SharedBytes& body, CallRespond respond);
   void answer_forwarded(LogIndex index, std::uint64_t restores, ForwardedRead read,
                         CallRespond respond);
@@ -103,13 +100,11 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   Status status_ = {};  ///< as of the last event of the node
   Subscription events_ = {};
   std::optional<LeaderPeer> leader_ = {};
-  std::shared_ptr<ReadIndexBatcher> read_indexes_ = {};
   std::shared_ptr<StoreReads> store_reads_ = {};
   std::shared_ptr<const std::size_t> forwarded_bytes_ = {};
   std::shared_ptr<Expirer> expirer_ = {};
   ProposedWrites proposed_writes_ = {};
   LargeAnswers large_answers_ = {};
-  Instant next_announcement_ = {};
   std::uint64_t expiries_ = 0;  ///< that reads needed
   std::uint64_t forwarded_writes_ = 0;
   std::uint64_t forwarded_reads_ = 0;

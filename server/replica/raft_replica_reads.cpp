@@ -14,8 +14,6 @@ constexpr Duration kLeaderLimit = std::chrono::seconds{3};  // for the answer to
 /// A read waits a quarter of its age before it is repeated: a transfer takes only milliseconds.
 constexpr Duration kRetryPauseMin = std::chrono::milliseconds{1};
 constexpr Duration kRetryPauseMax = std::chrono::milliseconds{20};
-/// Less than the time for which Raft expects more reads after one.
-constexpr Duration kAnnounceEvery = std::chrono::milliseconds{500};
 /// For Write::client of ExpireCommands: each has a number of its own, so none waits for others.
 constexpr std::uint64_t kFirstExpiryClient = std::uint64_t{1} << 63;
 
@@ -160,57 +158,41 @@ void RaftReplica::read_once_expired(PendingReads reads) {
 // ---- On the leader ----
 
 void RaftReplica::read_on_leader(PendingReads reads) {
-  read_indexes_->request(
+  raft().read_index().then(
       [weak = weak_from_this(), reads = std::move(reads)](Result<LogIndex> index) mutable {
         const auto self = weak.lock();
         if (self == nullptr) return fail_all(reads.batch, stopped_error());
-        if (!index) return self->retry_read(std::move(reads), index.error());
+        index = self->if_leader(std::move(index));
+        if (!index) return self->retry_read(std::move(reads), std::move(index).error());
         self->answer_from_store(std::move(reads), self->parts_.runtime->wall_clock());
       });
 }
 
-/// Only while this server leads: the clock of the leader tells which keys have expired. When it no
-/// longer leads, Raft gets the index from the next leader.
-void RaftReplica::request_read_index(ReadIndexBatcher::Done done) {
-  if (!leads()) {
-    return parts_.runtime->loop().post(
-        [done = std::move(done), error = not_leader()]() mutable { done(fail(error)); });
-  }
-  await_as_leader(raft().read_index(), std::move(done));
-}
-
-void RaftReplica::await_as_leader(Future<LogIndex> index, ReadIndexBatcher::Done done) {
-  std::move(index).then(
-      [weak = weak_from_this(), done = std::move(done)](Result<LogIndex> result) mutable {
-        const auto self = weak.lock();
-        if (self == nullptr) return done(fail(stopped_error()));
-        if (!self->leads()) return done(fail(self->not_leader()));
-        done(std::move(result));
-      });
+/// Only the clock of the leader tells which keys have expired. When this server no longer leads,
+/// Raft gets the index from the next leader.
+Result<LogIndex> RaftReplica::if_leader(Result<LogIndex> index) const {
+  if (!leads()) return fail(not_leader());
+  return index;
 }
 
 void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond) {
   auto read = decode_forwarded_read(body);
   if (!read) return respond(fail(std::move(read).error()));
-  ServerId follower = std::move(read->follower);
-  const Term term = read->term;
-  ReadIndexBatcher::Done done = [weak = weak_from_this(), read = std::move(*read),
-                                 restores = parts_.store->restores(),
-                                 respond = std::move(respond)](Result<LogIndex> index) mutable {
-    if (!index) return respond(fail(std::move(index).error()));
+  if (!leads()) return respond(fail(not_leader()));
+  Future<LogIndex> confirmed = raft().read_index_for(std::move(read->follower), read->term);
+  std::move(confirmed).then([weak = weak_from_this(), read = std::move(*read),
+                             restores = parts_.store->restores(),
+                             respond = std::move(respond)](Result<LogIndex> index) mutable {
     const auto self = weak.lock();
     if (self == nullptr) return respond(fail(stopped_error()));
+    index = self->if_leader(std::move(index));
+    if (!index) return respond(fail(std::move(index).error()));
     if (*index < read.applied) {
       return respond(fail(other_data_error("it has applied index " + to_string(read.applied) +
                                            " of " + to_string(*index))));
     }
     self->answer_forwarded(*index, restores, std::move(read), std::move(respond));
-  };
-  // Raft decides whether the follower's term suffices. If it will not, sharing a round is cheaper.
-  const Configuration& members = status_.latest_configuration.configuration;
-  const bool are_majority = leads() && members.quorum() <= 2 && members.has_vote(follower);
-  if (!are_majority) return read_indexes_->request(std::move(done));
-  await_as_leader(raft().read_index_for(std::move(follower), term), std::move(done));
+  });
 }
 
 // A follower learns only from the next AppendEntries that its last entries are committed. The
@@ -243,17 +225,7 @@ void RaftReplica::answer_forwarded(LogIndex index, std::uint64_t restores, Forwa
 
 // ---- On a follower ----
 
-/// While Raft serves reads, it keeps slow writes of the log off the loop. It does not see those
-/// that this server forwards, so it gets an empty one. Its result does not matter.
-void RaftReplica::announce_reads() {
-  const Instant now = parts_.runtime->now();
-  if (now < next_announcement_) return;
-  next_announcement_ = now + kAnnounceEvery;
-  raft().read(ReadLevel::stale, [] {}).then([](const Result<void>&) {});
-}
-
 void RaftReplica::read_through_leader(PendingReads reads) {
-  announce_reads();
   forwarded_reads_ += reads.batch.size();
   const Status status = raft().status();
   const bool lacks_term = status.leader && status.last_log.term < status.term;

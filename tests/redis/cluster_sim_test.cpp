@@ -119,17 +119,6 @@ TEST_F(RedisCluster, AReadAtAFollowerTakesOneRoundTripToTheLeader) {
   EXPECT_LT(cluster.scheduler().now() - began, 2 * 20ms + 10ms);
 }
 
-// Otherwise its loop would run slow writes of the log, and the reads would wait for them.
-TEST_F(RedisCluster, AFollowerPassesAnEmptyReadToRaftTwiceASecondWhileClientsRead) {
-  const testing::LaneCounters& queries = cluster.runtime(follower())->counters(Lane::fsm);
-  const std::uint64_t before = queries.lane_tasks;
-  for (int read = 0; read < 12; ++read) {
-    EXPECT_EQ(ask(follower(), {"GET", "k"}), ClientReply{});
-    ASSERT_TRUE(cluster.run_for(100ms));
-  }
-  EXPECT_EQ(queries.lane_tasks - before, 3U);
-}
-
 TEST_F(RedisCluster, ALeaderEndsWritesThatNoFollowerStoresAndServesReads) {
   ASSERT_EQ(ask(leader(), {"SET", "k", "1"}), kOk);
   const std::size_t first = leader();

@@ -4,8 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "proa/base/detail/prefetch.hpp"
-
 namespace proa::driver {
 namespace {
 
@@ -46,7 +44,6 @@ Inbox::Pushed Inbox::push(Proposal&& proposal) {
     if (state.closed) return Pushed::closed;
     if (!fits(state, proposal)) return Pushed::full;
     state.proposal_bytes += proposal.bytes();
-    prefetch_later_element(state.proposals);
     state.proposals.push_back(std::move(proposal));
     return wake_if(state, state.proposals.size() >= state.wake_at);
   });

@@ -73,7 +73,7 @@ void PendingCallers::read_index_for_follower(const core::Confirmation& by,
                                              Promise<LogIndex> promise) {
   if (has_too_many_calls()) return refuse_as_busy(std::move(promise), "reads");
   const core::ProposalId id = open_call(FollowerRead{std::move(promise)});
-  turn_.step(core::ReadRequested{.id = id, .for_follower = true, .confirmed_by = by});
+  turn_.step(core::ReadRequested{.id = id, .confirmed_by = by});
 }
 
 void PendingCallers::take(ReadCall call) {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
-#include "proa/base/detail/prefetch.hpp"
 
 namespace proa::driver {
 namespace {
@@ -17,7 +16,6 @@ constexpr std::size_t kReservedCallersMax = 1024;
 void PendingEntries::add(LogIndex index, Term term, Waiter waiter) {
   if (!waits(waiter)) return;
   PROA_ASSERT(takes(index));
-  prefetch_later_element(open_);
   open_.push_back({.index = index, .term = term, .waiter = std::move(waiter)});
 }
 

@@ -10,11 +10,6 @@
 namespace proa::driver {
 namespace {
 
-/// Beyond it, reads wait and share the next read index.
-constexpr std::size_t kReadIndexesMax = 4;
-/// If the answers take long, so many more are spread over that time.
-constexpr std::size_t kReadIndexesPerTrip = 16;
-
 bool is_change(const Call& call) { return std::holds_alternative<ChangeCall>(call); }
 
 bool change_one_server(const Call& one, const Call& other) {
@@ -88,12 +83,7 @@ void CallForwarder::send(const std::optional<Server>& leader, Term term) {
         reads.push_back(std::move(request));
       }
     }
-    if (const Instant next = next_read_index(); now < next) {
-      if (!reads.empty()) timer_.arm(next);
-      wait_again(std::move(reads));
-    } else if (!reads.empty()) {
-      ask_read_index(std::move(reads), term);
-    }
+    if (!reads.empty()) ask_read_index(std::move(reads), term);
   }
   if (waiting_.empty()) return;
   const Instant due = waiting_.front().deadline;
@@ -172,27 +162,17 @@ std::uint64_t CallForwarder::keep(Requests requests) {
   return last_id_;
 }
 
-Instant CallForwarder::next_read_index() const {
-  if (read_indexes_ < kReadIndexesMax) return {};
-  if (read_indexes_ >= kReadIndexesMax + kReadIndexesPerTrip) return Instant::never();
-  return asked_at_ + detail::gap_between(kReadIndexesPerTrip, round_trip_.shortest());
-}
-
 void CallForwarder::ask_read_index(Requests reads, Term term) {
-  asked_at_ = runtime_->now();
-  const Duration limit = std::max(reads.front().deadline - asked_at_, kAnswerWaitMin);
+  const Duration limit = std::max(reads.front().deadline - runtime_->now(), kAnswerWaitMin);
   for (Request& read : reads)
     read.leader_term = term;
-  ++read_indexes_;
-  around_.leader.read_index(term, around_.core.commit_index(), limit,
-                            lifetime_.guard([this, id = keep(std::move(reads)),
-                                             sent = asked_at_](Result<LogIndex> index) {
-                              --read_indexes_;
-                              if (index) round_trip_.add(sent, runtime_->now());
-                              // A read has no effect, so it can always be repeated.
-                              if (!index) index.error().outcome = Outcome::not_executed;
-                              on_answer(id, std::move(index));
-                            }));
+  around_.leader.read_index(
+      term, around_.core.commit_index(), limit,
+      lifetime_.guard([this, id = keep(std::move(reads))](Result<LogIndex> index) {
+        // A read has no effect, so it can always be repeated.
+        if (!index) index.error().outcome = Outcome::not_executed;
+        on_answer(id, std::move(index));
+      }));
 }
 
 void CallForwarder::send_change(Request change) {

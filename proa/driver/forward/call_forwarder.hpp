@@ -5,7 +5,6 @@
 #include <memory>
 #include <vector>
 
-#include "proa/base/detail/round_trip.hpp"
 #include "proa/core/consensus.hpp"
 #include "proa/driver/callers/pending_callers.hpp"
 #include "proa/driver/callers/queries.hpp"
@@ -17,7 +16,7 @@
 namespace proa::driver {
 
 /// Serves reads and changes of the configuration on a follower. For reads it asks the leader for a
-/// read index; they run here once that is applied (thesis §6.4). Reads that wait together share one
+/// read index; they run here once that is applied (thesis §6.4). The reads of one turn share one
 /// index. A request that no leader has taken is repeated for Config::leader_wait. After that time a
 /// server without a leader also stops waiting for the entries: it may have been removed. Threads:
 /// the loop.
@@ -61,7 +60,6 @@ class CallForwarder {
   void wait_again(Requests requests);
   void take_back();
   void fail_overdue(Instant now, const std::optional<Server>& leader);
-  Instant next_read_index() const;
   void ask_read_index(Requests reads, Term term);
   void send_change(Request change);
   std::uint64_t keep(Requests requests);
@@ -80,9 +78,6 @@ class CallForwarder {
   std::map<std::uint64_t, Requests> asked_;     ///< each shares one answer of the leader
   std::multimap<LogIndex, Requests> answered_;  ///< until that index is known here as committed
   std::size_t open_calls_ = 0;                  ///< in asked_ and answered_
-  std::size_t read_indexes_ = 0;                ///< unanswered
-  Instant asked_at_ = {};                       ///< for the last read index
-  detail::RoundTrip round_trip_ = {};           ///< of a read index
   std::uint64_t last_id_ = 0;
   std::uint64_t last_call_ = 0;
   Instant pause_until_ = {};

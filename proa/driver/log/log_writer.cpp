@@ -21,7 +21,7 @@ struct LogWriter::Job {
   core::Ticket ticket = {};
   std::optional<HardState> hard_state = {};
   LogBatch batch = {};
-  Origin origin = {};
+  bool leads = false;
   bool begins_log = false;
   Instant begun = {};
   Duration took = {};  ///< on the lane
@@ -59,7 +59,7 @@ LogWriter::LogWriter(DiskParts parts, Surroundings around)
 
 /// A hard state replaces one that still waits alone, so that elections do not fill the queue of a
 /// disk that hangs. The later ticket stands for both.
-void LogWriter::add(core::Write write, EntryView entries, Origin origin) {
+void LogWriter::add(core::Write write, EntryView entries, bool leads) {
   if (write.hard_state && !waiting_.empty() && !waiting_.back()->changes_log()) waiting_.pop_back();
   waiting_.push_back(std::make_shared<Job>(Job{.parts = parts_,
                                                .ticket = write.ticket,
@@ -68,7 +68,7 @@ void LogWriter::add(core::Write write, EntryView entries, Origin origin) {
                                                          .restart_after = write.restart_after,
                                                          .entries = std::move(entries),
                                                          .commit_hint = write.commit_hint},
-                                               .origin = origin}));
+                                               .leads = leads}));
 }
 
 /// Two writes may be joined if the later one only appends. Neither is acknowledged before the sync.
@@ -93,15 +93,14 @@ void LogWriter::start_next() {
   run(std::move(job));
 }
 
-bool LogWriter::is_large(const Job& job) const {
-  if (!job.origin.leads) return false;
+bool LogWriter::is_short(const Job& job) const {
   const std::size_t bytes = job.batch.entries.encoded_bytes();
-  return bytes >= parts_->sizes.large_write_bytes ||
-         (bytes >= parts_->sizes.large_slow_write_bytes && reads_.writes_are_slow());
+  return write_time_ < kShortWriteMax && bytes < parts_->sizes.large_write_bytes &&
+         parts_->logs->ready_for(bytes);
 }
 
-void LogWriter::start_if_large() {
-  if (!waiting_.empty() && is_large(*waiting_.front())) start_next();
+void LogWriter::start_unless_short() {
+  if (!waiting_.empty() && !is_short(*waiting_.front())) start_next();
 }
 
 void LogWriter::run(std::shared_ptr<Job> job) {
@@ -109,18 +108,16 @@ void LogWriter::run(std::shared_ptr<Job> job) {
   job->begun = parts_->runtime->now();
   const std::size_t bytes = job->batch.entries.encoded_bytes();
   if (core::kWriteBytesPerLimit <= bytes) around_.turn.step(core::LargeWriteBegun{bytes});
-  const bool delays_callers =
-      reads_.write_delays_reads(job->begun) || (job->origin.may_lag && reads_.writes_are_slow());
-  const bool is_short = !is_large(*job) && !delays_callers && parts_->logs->ready_for(bytes);
+  const bool on_loop = is_short(*job);
   Fn<void()> task = lifetime_.task<&LogWriter::finished>(this, std::move(job));
-  is_short ? around_.log_lane.post_short(std::move(task)) : around_.log_lane.post(std::move(task));
+  on_loop ? around_.log_lane.post_short(std::move(task)) : around_.log_lane.post(std::move(task));
 }
 
 void LogWriter::finished(const Job& job) {
   running_ = nullptr;
   if (!job.result) return failed(job.result.error());
   report(job);
-  reads_.on_written(job.took);
+  write_time_ = (write_time_ * 7 + job.took) / 8;
   const std::size_t bytes = job.batch.entries.encoded_bytes();
   slow_writes_.note({.begun = job.begun, .ended = parts_->runtime->now(), .bytes = bytes},
                     *parts_->logs);
@@ -133,8 +130,8 @@ void LogWriter::report(const Job& job) {
   metrics.add_time(metric::kSyncTime, job.took);
   const EntryView& entries = job.batch.entries;
   if (entries.empty()) return;
-  metrics.add_time(job.origin.leads ? metric::kDispatchLog : metric::kRpcStoreLogs, job.took);
-  if (job.origin.leads) metrics.set_gauge(metric::kDispatchNumLogs, metric_value(entries.size()));
+  metrics.add_time(job.leads ? metric::kDispatchLog : metric::kRpcStoreLogs, job.took);
+  if (job.leads) metrics.set_gauge(metric::kDispatchNumLogs, metric_value(entries.size()));
   metrics.increment(metric::kLogWritten, metric_value(entries.encoded_bytes()));
   report_size();
 }

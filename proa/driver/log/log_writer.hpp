@@ -5,7 +5,6 @@
 
 #include "proa/base/metrics.hpp"
 #include "proa/core/effects.hpp"
-#include "proa/driver/log/read_load.hpp"
 #include "proa/driver/log/slow_writes.hpp"
 #include "proa/driver/turn/lane_task.hpp"
 #include "proa/driver/turn/probe.hpp"
@@ -35,6 +34,10 @@ struct DiskParts {
 /// writes nothing more. Threads: the loop.
 class LogWriter {
  public:
+  /// A write runs on the loop's thread only while writes take less than this. Beside a longer one,
+  /// waking the thread of the lane costs a tenth or less, and reads would wait for the loop.
+  static constexpr Duration kShortWriteMax = std::chrono::microseconds{500};
+
   /// All of these must outlive the writer.
   struct Surroundings {
     LaneExecutor& log_lane;
@@ -43,15 +46,12 @@ class LogWriter {
   };
   LogWriter(DiskParts parts, Surroundings around);
 
-  struct Origin {
-    bool leads = false;    ///< the entries are those of this server as the leader
-    bool may_lag = false;  ///< their callers do not wait for this write
-  };
-  void add(core::Write write, EntryView entries, Origin origin);
+  /// `leads`: the entries are those of this server as the leader.
+  void add(core::Write write, EntryView entries, bool leads);
   /// Starts the next write if one waits and none is running. The write may run inline.
   void start_next();
-  /// The same, but only a large write of a leader, which never runs inline.
-  void start_if_large();
+  /// The same, but only a write that does not run inline.
+  void start_unless_short();
   /// Removes the log up to `last_removed`, then prepares the freed segments for later writes.
   void truncate_prefix(LogIndex last_removed);
   void reload(const ReloadableConfig& config) {
@@ -63,12 +63,11 @@ class LogWriter {
   /// Tasks that are on the lanes still run, but their ends start no further ones.
   void stop() { lifetime_.end(); }
   std::size_t waiting() const { return waiting_.size(); }
-  ReadLoad& reads() { return reads_; }
 
  private:
   struct Job;
   static bool joins(const Job& earlier, const Job& later);
-  bool is_large(const Job& job) const;
+  bool is_short(const Job& job) const;
   void run(std::shared_ptr<Job> job);
   void finished(const Job& job);
   void on_truncated(Duration took);
@@ -82,7 +81,7 @@ class LogWriter {
   std::shared_ptr<const DiskParts> parts_;  ///< tasks of the lane share it
   Surroundings around_;
   SlowWrites slow_writes_;
-  ReadLoad reads_;
+  Duration write_time_ = {};  ///< moving average
   std::deque<std::shared_ptr<Job>> waiting_;
   std::shared_ptr<const Job> running_;
   std::size_t written_since_prepared_ = 0;

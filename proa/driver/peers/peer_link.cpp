@@ -29,18 +29,18 @@ PeerLink::PeerLink(PeerLinkParts parts, Surroundings around, const Server& serve
 
 void PeerLink::send(core::SendRequest request) {
   request.what.sent_at = parts_.runtime->now();
-  if (!transmit(Channel::control, std::move(request.message), {.sent = request.what})) {
+  if (!transmit(Channel::control, std::move(request.message), request.what)) {
     step_failure(request.what);
   }
 }
 
-bool PeerLink::transmit(Channel channel, Request request, Outstanding outstanding) {
+bool PeerLink::transmit(Channel channel, Request request, const core::Sent& sent) {
   header_of(request) = header();
   Respond done = [weak = weak_from_this(), channel](Result<Reply> reply) {
     if (const auto self = weak.lock()) self->on_reply(channel, std::move(reply));
   };
   if (!peer_->send(channel, request, done)) return false;
-  this->outstanding(channel).push_back(std::move(outstanding));
+  outstanding(channel).push_back(sent);
   return true;
 }
 
@@ -49,16 +49,16 @@ void PeerLink::on_reply(Channel channel, Result<Reply> reply) {
   if (peer_ == nullptr) return;  // close() has stepped the failure
   const bool done_runs_once_and_after_send = !outstanding(channel).empty();  // see Peer::send
   PROA_ASSERT(done_runs_once_and_after_send);
-  const Outstanding request = std::move(outstanding(channel).front());
+  const core::Sent sent = outstanding(channel).front();
   outstanding(channel).pop_front();
-  if (request.ends_burst) on_burst_end();
+  if (channel == Channel::append) retry_append();
   const bool is_other_cluster =
       reply && is_in_other_cluster(header_of(*reply), {.id = id_, .address = address_},
                                    around_.core.cluster());
   if (!check(reply)) peer_->drop_connection(channel);
-  if (!reply) return step_failure(request.sent, is_refusal(reply.error()), is_other_cluster);
-  measure(request.sent);
-  step_reply(request.sent, *std::move(reply));
+  if (!reply) return step_failure(sent, is_refusal(reply.error()), is_other_cluster);
+  measure(sent);
+  step_reply(sent, *std::move(reply));
 }
 
 /// A server that the configuration names by its address, as old versions of hashicorp/raft do, may
@@ -121,31 +121,21 @@ void PeerLink::append(const core::SendEntries& entries) {
   const bool is_read = unsent_.first_index() == entries.entries.first &&
                        unsent_.last_index() <= entries.entries.last;
   if (!is_read) unsent_ = {};
-  if (!may_send_burst(cached)) {
-    waits_for_room_ = entries.generation;  // until a burst is answered
+  if (window_is_full()) {
+    waits_for_room_ = entries.generation;  // until the next reply
     return;
   }
   if (!cached) return is_read ? send_unsent(entries) : read(entries);
-  send_burst(entries, *cached);
-}
-
-/// While rounds overlap, a peer gets more bursts if it keeps pace: the earlier ones are under way.
-bool PeerLink::may_send_burst(const std::optional<EntryView>& cached) {
-  const bool catches_up = !cached || cached->encoded_bytes() >= kLargeBurstBytes;
-  if (bursts_ < (catches_up ? kCatchUpBurstsMax : kBurstsMax)) return true;
-  if (!cached || bursts_ >= kDistantBurstsMax) return false;
-  if (around_.core.distant_round_trip() == Duration{}) return false;
-  const Duration waited = parts_.runtime->now() - outstanding(Channel::append).front().sent.sent_at;
-  return waited < 2 * around_.core.round_trip_to(id_);
+  send_appends(entries, *cached);
 }
 
 void PeerLink::send_unsent(const core::SendEntries& entries) {
   const EntryView view = std::exchange(unsent_, {});
-  unsent_ = view.sub({.first = next(send_burst(entries, view)), .last = view.last_index()});
+  unsent_ = view.sub({.first = next(send_appends(entries, view)), .last = view.last_index()});
 }
 
-/// Sends as many requests as the peer's window has room for. Returns the index before the rest.
-LogIndex PeerLink::send_burst(const core::SendEntries& entries, const EntryView& view) {
+/// Sends as many requests as the window has room for. Returns the index before the rest.
+LogIndex PeerLink::send_appends(const core::SendEntries& entries, const EntryView& view) {
   LogPosition sent_up_to = entries.prev;
   std::size_t requests = 0;
   while (requests == 0 || (!entries.is_probe && sent_up_to.index < view.last_index())) {
@@ -155,19 +145,13 @@ LogIndex PeerLink::send_burst(const core::SendEntries& entries, const EntryView&
     const LogPosition last =
         part.empty() ? sent_up_to
                      : LogPosition{.term = part.back().term, .index = part.last_index()};
-    if (!transmit_append(entries, sent_up_to, std::move(part), last)) break;
+    if (window_is_full() || !transmit_append(entries, sent_up_to, std::move(part), last)) break;
     ++requests;
     sent_up_to = last;
   }
   if (requests == 0) {
     wait_for_room(entries.generation);
     return sent_up_to.index;
-  }
-  // A transport may have completed the requests during a later call of send.
-  auto& open = outstanding(Channel::append);
-  if (!open.empty() && (sent_up_to != entries.prev || open.size() > kEmptyAppendsMax)) {
-    open.back().ends_burst = true;
-    ++bursts_;
   }
   around_.turn.step(
       core::EntriesSent{.to = id_, .generation = entries.generation, .last = sent_up_to.index});
@@ -189,7 +173,7 @@ bool PeerLink::transmit_append(const core::SendEntries& entries, LogPosition pre
                                        .prev_log = previous_entry,
                                        .entries = std::move(part),
                                        .leader_commit = entries.commit},
-                  {.sent = sent});
+                  sent);
 }
 
 void PeerLink::read(const core::SendEntries& entries) {
@@ -222,16 +206,10 @@ void PeerLink::on_read(const core::SendEntries& entries, Result<EntryView> view)
   around_.turn.step(core::EntriesUnavailable{.to = id_, .generation = entries.generation});
 }
 
-void PeerLink::on_burst_end() {
-  PROA_ASSERT(bursts_ > 0);
-  --bursts_;
-  retry_append();
-}
-
-/// The append is tried again when a burst is answered or the peer's window has room.
+/// The append is tried again after the next reply, or when the transport has room.
 void PeerLink::wait_for_room(core::Generation generation) {
   waits_for_room_ = generation;
-  if (std::exchange(asked_for_room_, true)) return;
+  if (window_is_full() || std::exchange(asked_for_room_, true)) return;
   peer_->when_writable(Channel::append, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;
@@ -307,9 +285,9 @@ void PeerLink::close() {
   const std::unique_ptr<Peer> closing = std::exchange(peer_, nullptr);
   if (const auto sender = std::exchange(snapshot_sender_, nullptr)) step_failure(sender->sent());
   for (auto& channel : outstanding_) {
-    for (const Outstanding& request : std::exchange(channel, {})) {
+    for (const core::Sent& sent : std::exchange(channel, {})) {
       // A failed heartbeat would make the server unreachable also at its new address.
-      if (request.sent.kind != core::SentKind::heartbeat) step_failure(request.sent);
+      if (sent.kind != core::SentKind::heartbeat) step_failure(sent);
     }
   }
 }

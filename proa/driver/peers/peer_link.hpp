@@ -8,7 +8,6 @@
 #include "proa/base/metrics.hpp"
 #include "proa/core/consensus.hpp"
 #include "proa/driver/log/log_cache.hpp"
-#include "proa/driver/rounds/proposal_batcher.hpp"
 #include "proa/driver/snapshots/snapshot_sender.hpp"
 #include "proa/driver/snapshots/snapshot_taker.hpp"
 #include "proa/driver/turn/turn.hpp"
@@ -33,21 +32,13 @@ struct PeerLinkParts {
 /// cache. Threads: the loop.
 class PeerLink : public std::enable_shared_from_this<PeerLink> {
  public:
-  /// A burst is a run of AppendEntries requests sent in one go. At most this many wait for their
-  /// replies; later entries wait, and are then sent together.
-  static constexpr std::size_t kBurstsMax = 2;
-  /// The same for distant servers: the open rounds, and after each a request with its commit.
-  static constexpr std::size_t kDistantBurstsMax = 2 * ProposalBatcher::kOpenRoundsMax;
-  /// The same for a peer that catches up: its next entries are only in the log, or have
-  /// kLargeBurstBytes. It needs more for each sync than the others, so these must fill its window.
-  static constexpr std::size_t kCatchUpBurstsMax = 8;
-  static constexpr std::size_t kLargeBurstBytes = std::size_t{1} << 20;
+  /// The window: so many AppendEntries requests may wait for their replies, and the transport
+  /// limits their bytes. Later entries wait, and are then sent together. A distant peer needs one
+  /// request for each open round, and one for each commit.
+  static constexpr std::size_t kAppendsMax = 64;
   /// A read of the log takes about as many turns as a round, so it must be larger than a round.
   static constexpr std::size_t kReadBytesMax = std::size_t{4} << 20;
   static constexpr std::size_t kReadEntriesMax = 16384;  ///< limits the memory of small entries
-  /// Up to this many open requests, one without entries is no burst. A distant peer has several of
-  /// them open at any time, and entries must not wait for those.
-  static constexpr std::size_t kEmptyAppendsMax = 8;
 
   /// All of these must outlive the link.
   struct Surroundings {
@@ -76,11 +67,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void close();
 
  private:
-  struct Outstanding {
-    core::Sent sent = {};
-    bool ends_burst = false;
-  };
-  bool transmit(Channel channel, Request request, Outstanding outstanding);
+  bool transmit(Channel channel, Request request, const core::Sent& sent);
   MessageHeader header() const;
   bool check(Result<Reply>& reply);
   void on_reply(Channel channel, Result<Reply> reply);
@@ -88,17 +75,16 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void measure_snapshot(const core::Sent& sent);
   void step_reply(const core::Sent& sent, Reply reply);
   void step_failure(const core::Sent& sent, bool is_refused = false, bool is_other_cluster = false);
-  void on_burst_end();
-  LogIndex send_burst(const core::SendEntries& entries, const EntryView& view);
+  LogIndex send_appends(const core::SendEntries& entries, const EntryView& view);
   void send_unsent(const core::SendEntries& entries);
   bool transmit_append(const core::SendEntries& entries, LogPosition previous_entry, EntryView part,
                        LogPosition last);
   void read(const core::SendEntries& entries);
   void on_read(const core::SendEntries& entries, Result<EntryView> view);
-  bool may_send_burst(const std::optional<EntryView>& cached);
+  bool window_is_full() { return outstanding(Channel::append).size() >= kAppendsMax; }
   void wait_for_room(core::Generation generation);
   void retry_append();
-  std::deque<Outstanding>& outstanding(Channel channel) {
+  std::deque<core::Sent>& outstanding(Channel channel) {
     return outstanding_[static_cast<std::size_t>(channel)];
   }
 
@@ -110,9 +96,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::shared_ptr<SnapshotSender> snapshot_sender_;  ///< nullptr: no transfer is running
   /// After damage. If no new snapshot can be stored, only this check leads to an older one.
   bool checks_snapshot_first_ = false;
-  std::array<std::deque<Outstanding>, 3> outstanding_;
+  std::array<std::deque<core::Sent>, 3> outstanding_;
   Instant last_reply_ = {};
-  std::size_t bursts_ = 0;                          ///< without all their replies
   std::optional<core::Generation> waits_for_room_;  ///< an append of this generation
   std::optional<core::Generation> reads_;           ///< the reader lane reads for this generation
   EntryView unsent_ = {};  ///< read from the log; the window had no room for them

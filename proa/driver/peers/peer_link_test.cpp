@@ -27,39 +27,29 @@ void commit_without_c(DriverOfAServer& leader, std::size_t commands, const std::
 std::string large_command() { return std::string(600'000, 'x'); }
 
 // Once the peer answers, it gets all later entries together.
-TEST_F(DriverOfAServer, SendsAtMostTwoBurstsToAPeerThatDoesNotKeepUp) {
+TEST_F(DriverOfAServer, SendsAtMostAWindowOfRequestsToAPeerThatDoesNotKeepUp) {
   become_leader();
+  ScriptedPeer& to_c = *transport->peers["c"];
+  to_c.window = SIZE_MAX;
   accept_append("c");
   settle();
-  commit_without_c(*this, 4, "command");
-  std::string to_c;
-  for (const auto& waiting : transport->peers["c"]->append)
-    to_c += word_for(waiting.request) + " ";
-  EXPECT_EQ(to_c, "append3..3 append4..4 ");
+  commit_without_c(*this, PeerLink::kAppendsMax + 3, "command");
+  EXPECT_EQ(to_c.append.size(), PeerLink::kAppendsMax);
   accept_append("c");
   settle();
-  EXPECT_EQ(word_for(transport->peers["c"]->append.back().request), "append5..6");
+  EXPECT_EQ(word_for(to_c.append.back().request), "append67..69");
 }
 
-TEST_F(DriverWithoutCache, SendsMoreBurstsToAPeerThatCatchesUpFromTheLog) {
+TEST_F(DriverWithoutCache, FillsTheWindowOfAPeerThatCatchesUpFromTheLog) {
   become_leader();
-  commit_without_c(*this, 60, large_command());
+  commit_without_c(*this, PeerLink::kAppendsMax + 3, large_command());
   transport->peers["c"]->window = SIZE_MAX;
   accept_append("c");
   settle();
-  EXPECT_EQ(transport->peers["c"]->append.size(), 6 * PeerLink::kCatchUpBurstsMax);
+  EXPECT_EQ(transport->peers["c"]->append.size(), PeerLink::kAppendsMax);
 }
 
-// Otherwise a peer that has reached the cache would wait until the cache has evicted its entries.
-TEST_F(DriverWithLargeCache, SendsAsManyLargeBurstsFromTheCacheAsFromTheLog) {
-  become_leader();
-  accept_append("c");
-  settle();
-  commit_without_c(*this, 10, std::string(PeerLink::kLargeBurstBytes, 'x'));
-  EXPECT_EQ(transport->peers["c"]->append.size(), PeerLink::kCatchUpBurstsMax);
-}
-
-TEST_F(DriverWithoutCache, FillsTheWindowAgainBeforeAWholeBurstIsAnswered) {
+TEST_F(DriverWithoutCache, FillsTheWindowAgainAfterEachReply) {
   become_leader();
   commit_without_c(*this, 12, large_command());
   transport->peers["c"]->window = 8;
@@ -73,7 +63,7 @@ TEST_F(DriverWithoutCache, FillsTheWindowAgainBeforeAWholeBurstIsAnswered) {
   EXPECT_EQ(journal.take(), "append11..11>c flush");
 }
 
-TEST_F(DriverWithLargeCache, GoesOnIfALaterSendFailsTheRequestsOfTheSameBurst) {
+TEST_F(DriverWithLargeCache, GoesOnIfALaterSendFailsTheEarlierRequests) {
   become_leader();
   accept_append("c");
   settle();

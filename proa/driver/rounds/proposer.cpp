@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
-#include "proa/base/detail/prefetch.hpp"
 #include "proa/driver/turn/errors.hpp"
 #include "proa/driver/turn/log.hpp"
 #include "proa/wire/entry_codec.hpp"
@@ -20,17 +19,10 @@ Proposer::Proposer(ProposerParts parts, Surroundings around)
       pause_(parts_.runtime, [this] { around_.turn.request_turn(); }) {}
 
 void Proposer::propose(Instant now) {
-  if (batcher_.open() > 0) {
-    const Inbox::Held waiting = parts_.inbox->held();
-    batcher_.set_round_trip(around_.core.distant_round_trip());
-    batcher_.on_committed(now, around_.core.commit_index(), waiting.proposals, waiting.bytes);
-    if (waiting.bytes >= parts_.sizes.round_bytes) batcher_.cancel_pause();
-  }
   const std::size_t wanted = around_.core.leads() ? proposals_min(now) : 1;
   const std::size_t left = parts_.inbox->take_proposals(
-      wanted, submitted_, batcher_.proposals_max(), parts_.sizes.round_bytes);
+      wanted, submitted_, parts_.sizes.round_commands, parts_.sizes.round_bytes);
   report_waiting(left);
-  batcher_.on_waiting(submitted_.size() + left);
   if (left > 0 && !submitted_.empty()) around_.turn.request_turn();
   taken_at_ = now;
   if (!submitted_.empty()) pause_.disarm();
@@ -39,8 +31,7 @@ void Proposer::propose(Instant now) {
   if (!submitted_.empty() && around_.core.leads() && !fits_on_disk())
     return refuse_for_full_disk(now);
   if (!submitted_.empty()) return step_proposals();
-  if (wanted > 1 && may_begin_round) pause_.arm(batcher_.pause());
-  if (const Instant overlap = batcher_.next_overlap(); now < overlap) pause_.arm(overlap);
+  if (wanted > 1 && may_begin_round) pause_.arm(batcher_.wait_ends());
 }
 
 bool Proposer::fits_on_disk() const {
@@ -65,12 +56,15 @@ void Proposer::refuse_for_full_disk(Instant now) {
 /// them, new proposals stay in the inbox until that is full. The disk and the state machine request
 /// a turn when they complete something.
 std::size_t Proposer::proposals_min(Instant now) {
+  const Inbox::Held waiting = parts_.inbox->held();
+  batcher_.set_round_trip(around_.core.distant_round_trip());
+  batcher_.on_committed(now, around_.core.commit_index(), waiting.proposals);
   around_.log_cache.persisted(around_.core.durable_index());
   const std::size_t undurable = around_.log_cache.undurable_bytes();
   const bool is_full =
       around_.callers.entries().size() >= parts_.requests_max || undurable >= parts_.bytes_max ||
       (undurable >= parts_.sizes.undurable_bytes && around_.core.applies_before_sync());
-  return is_full ? ProposalBatcher::kNoRound : batcher_.proposals_min(now);
+  return is_full ? ProposalBatcher::kNoRound : batcher_.proposals_min(now, waiting.bytes);
 }
 
 void Proposer::report_waiting(std::size_t proposals) {
@@ -81,7 +75,6 @@ void Proposer::report_waiting(std::size_t proposals) {
 /// One step for each run of proposals of one kind.
 void Proposer::step_proposals() {
   first_submitted_ = around_.callers.new_ids(submitted_.size());
-  const bool majority_first = parts_.majority_first && batcher_.sends_to_majority_first(taken_at_);
   std::size_t begin = 0;
   while (begin < submitted_.size()) {
     const EntryKind kind = submitted_[begin].kind;
@@ -92,8 +85,7 @@ void Proposer::step_proposals() {
                               metric_value(end - begin));
     around_.core.step(taken_at_, core::Proposed{.first = {first_submitted_.value + begin},
                                                 .count = static_cast<std::uint32_t>(end - begin),
-                                                .kind = kind,
-                                                .majority_first = majority_first});
+                                                .kind = kind});
     begin = end;
   }
 }
@@ -109,7 +101,6 @@ EntryView Proposer::encode(const core::OwnEntries& own) {
   const WallTime appended_at = parts_.runtime->wall_clock();
   const std::size_t first = encoded_.size();
   for (std::uint32_t position = 0; position < own.count; ++position) {
-    prefetch_later_element(encoded_);
     NewEntry& entry = encoded_.emplace_back(own.first + position, own.term, own.kind, appended_at);
     const core::ProposalId id{own.first_proposal.value + position};
     if (Proposal* proposal = submitted(id)) {

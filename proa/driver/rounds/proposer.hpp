@@ -22,7 +22,6 @@ struct ProposerParts {
   std::shared_ptr<LogStore> logs = {};
   std::size_t requests_max = 0;  ///< Config::inbox_requests_max
   std::size_t bytes_max = 0;     ///< Config::inbox_bytes_max
-  bool majority_first = false;   ///< Config::majority_first
   RoundSizes sizes = {};
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
   std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();
@@ -64,8 +63,6 @@ class Proposer {
   void stop(const Error& why);
 
   std::size_t open_rounds() const { return batcher_.open(); }
-  bool splits_rounds() const { return batcher_.splits(); }
-  bool overlaps_rounds() const { return batcher_.overlaps(); }
   RoundTimes& times() { return times_; }
 
  private:

@@ -81,16 +81,15 @@ struct DriverWithFewWaiters : DriverWithLimits {
   DriverWithFewWaiters() : DriverWithLimits({.inline_percent = 0, .inbox_requests_max = 3}) {}
 };
 struct DriverWithFewBytes : DriverWithLimits {
-  DriverWithFewBytes() : DriverWithLimits({.inline_percent = 0, .inbox_bytes_max = 1}) {}
+  DriverWithFewBytes()
+      : DriverWithLimits({.inline_percent = 0, .inbox_bytes_max = 1, .apply_before_sync = true}) {}
 };
 
-// A majority commits without the leader's disk, but the leader's callers and the memory of their
-// entries wait for it.
-TEST_F(DriverWithFewWaiters, TakesNoMoreProposalsThanItsLimitWhileItsDiskStalls) {
+TEST_F(DriverWithLimits, CommitsNothingWhileItsDiskStalls) {
   become_leader();
   stall_disk(100ms);
   propose_one_by_one(5);
-  EXPECT_EQ(stand(), "last 5, committed 5, durable 2");
+  EXPECT_EQ(stand(), "last 3, committed 2, durable 2");
   EXPECT_EQ(answered(), "");
   end_stall();
   run_with_followers_until([this] { return answers.size() == 5; });
@@ -124,14 +123,14 @@ TEST_F(DriverWithFewBytes, TakesOneRoundAndThenWaitsForItsDisk) {
 
 TEST_F(DriverWithLimits, BeginsRoundsOfLimitedSizeWithoutAPause) {
   become_leader();
-  propose(5, std::string(RoundSizes{}.round_bytes / 2, 'x'));
+  propose(6, std::string(RoundSizes{}.round_bytes / 2, 'x'));
   run_for(8ms);
-  EXPECT_EQ(stand(), "last 4, committed 2, durable 4");
+  EXPECT_EQ(stand(), "last 6, committed 2, durable 6") << "two full rounds";
   accept_append("b");
   settle();
   accept_append("b");
   run_for(100us);
-  EXPECT_EQ(stand(), "last 6, committed 4, durable 6");
+  EXPECT_EQ(stand(), "last 8, committed 4, durable 8");
 }
 
 // The limit counts the bytes that are not durable. It does not wait for the state machine, and the
@@ -152,9 +151,9 @@ TEST_F(DriverWithFewBytes, TakesTheNextRoundAsSoonAsTheLastIsDurable) {
 
 TEST_F(DriverWithFewWaiters, RefusesTheProposalsInTheInboxWhenItLosesItsLeadership) {
   become_leader();
-  stall_disk(10s);
+  stall_state_machine(1h);
   propose_one_by_one(5);
-  EXPECT_EQ(stand(), "last 5, committed 5, durable 2");
+  EXPECT_EQ(stand(), "last 5, committed 5, durable 5");
   run_for(1s);  // no follower answers any more
   EXPECT_EQ(answered(), "not_leader not_leader");
 }
@@ -188,9 +187,9 @@ TEST_F(DriverWithLimits, FreesTheEntriesOfARepeatedAppendWhileItsDiskStalls) {
 }
 
 // Configuration changes do not wait in the inbox like proposals, so they have their own limit.
-TEST_F(DriverWithFewWaiters, RefusesChangesOnceTooManyWaitForItsDisk) {
+TEST_F(DriverWithFewWaiters, RefusesChangesOnceTooManyWaitForItsStateMachine) {
   become_leader();
-  stall_disk(400ms);
+  stall_state_machine(1h);
   for (std::size_t at = 0; at < kChangesInLogMax + 20; ++at) {
     change(at % 2 == 0);
     settle();
@@ -219,7 +218,8 @@ TEST_F(DriverWithASlowDisk, KeepsOnlyTheNewestTermWaiting) {
   EXPECT_EQ(std::ranges::count_if(journal.words, saves), 2) << journal.take();
 }
 
-TEST_F(DriverOfAServer, WritesASmallerRoundOnTheLogLaneWhileWritesAreSlow) {
+// The loop must be free for reads and for the replies of the followers.
+TEST_F(DriverOfAServer, WritesOnTheLoopOnlyWhileWritesAreSmallAndQuick) {
   become_leader();
   const auto uses_lane = [this](std::size_t bytes) {
     const std::uint64_t before = runtime->counters(Lane::log).lane_tasks;
@@ -229,43 +229,14 @@ TEST_F(DriverOfAServer, WritesASmallerRoundOnTheLogLaneWhileWritesAreSlow) {
     settle();
     return runtime->counters(Lane::log).lane_tasks > before;
   };
-  const std::size_t bytes = RoundSizes{}.large_slow_write_bytes;
-  EXPECT_FALSE(uses_lane(bytes));
-  logs->during_write = [this] { run_for(2 * ReadLoad::kQuickWriteMax); };
-  for (int round = 0; round < 10; ++round)
-    EXPECT_FALSE(uses_lane(bytes / 2));
+  EXPECT_TRUE(uses_lane(RoundSizes{}.large_write_bytes));
+  logs->during_write = [this] { run_for(10 * LogWriter::kShortWriteMax); };
+  EXPECT_FALSE(uses_lane(1));
   logs->during_write = {};
-  EXPECT_TRUE(uses_lane(bytes));
-}
-
-// Each burst would cost a server of hashicorp/raft a sync.
-TEST_F(DriverOfAServer, SendsFurtherBurstsToADistantPeerOnlyWhileItKeepsPace) {
-  become_leader();
-  accept_append("c");
-  const auto answer_heartbeats_after = [this](Duration time) {
-    for (const char* name : {"b", "c"})
-      run_until([&] { return !transport->peers[name]->control.empty(); });
-    run_for(time);
-    for (const char* name : {"b", "c"}) {
-      while (!transport->peers[name]->control.empty())
-        answer(name, Channel::control, AppendEntriesReply{.term = {2}, .success = true});
-      while (!transport->peers[name]->append.empty())
-        accept_append(name);
-    }
-    settle();
-  };
-  for (const Instant end = scheduler.now() + 5s; scheduler.now() < end;)
-    answer_heartbeats_after(10ms);
-
-  std::vector<std::size_t> to_c;
-  for (int round = 0; round < 8; ++round) {
-    propose();
-    run_for(5ms);
-    accept_append("b");
-    settle();
-    to_c.push_back(transport->peers["c"]->append.size());
-  }
-  EXPECT_EQ(to_c, (std::vector<std::size_t>{1, 2, 3, 4, 4, 4, 4, 4}));
+  EXPECT_TRUE(uses_lane(1));
+  for (int round = 0; round < 10; ++round)
+    uses_lane(1);
+  EXPECT_FALSE(uses_lane(1));
 }
 
 }  // namespace

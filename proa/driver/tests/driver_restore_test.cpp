@@ -108,11 +108,7 @@ TEST_F(DriverRestoreWithLanes, RestartsTheLogAfterTheWritesThatWait) {
   runtime->set_task_max(Lane::log, 60ms);
   propose();
   settle();
-  accept_append("b");
-  accept_append("c");
-  settle();
-  ASSERT_EQ(listener->view.commit_index, LogIndex{3});
-  propose();
+  propose(1, std::string(RoundSizes{}.round_bytes, 'x'));  // a full round begins beside the first
   settle();
   ASSERT_EQ(listener->view.last_log.index, LogIndex{4});
   restore();

@@ -232,26 +232,5 @@ TEST_F(DriverBeforeItsSync, WarnsIfItStopsBeforeItsDiskHasWhatItHasAnswered) {
   EXPECT_NE(logger->lines[0].find("applied up to 3, but its log may end at 2"), std::string::npos);
 }
 
-struct DriverBeforeItsInlineSync : DriverOfAServer {
-  DriverBeforeItsInlineSync() : DriverOfAServer({.apply_before_sync = true}) {}
-};
-
-// The loop must be free for the replies of the followers.
-TEST_F(DriverBeforeItsInlineSync, LeavesOnlySlowWritesToTheLogLane) {
-  become_leader();
-  const auto uses_lane = [this] {
-    const std::uint64_t before = runtime->counters(Lane::log).lane_tasks;
-    propose();
-    settle();
-    accept_append("b");
-    settle();
-    return runtime->counters(Lane::log).lane_tasks > before;
-  };
-  logs->during_write = [this] { run_for(10 * ReadLoad::kQuickWriteMax); };
-  EXPECT_FALSE(uses_lane());
-  logs->during_write = {};
-  EXPECT_TRUE(uses_lane());
-}
-
 }  // namespace
 }  // namespace proa::driver

@@ -31,23 +31,6 @@ TEST_F(DriverOfAServer, SendsEntriesBeforeItsOwnWriteAndAppliesAfterACommit) {
   EXPECT_EQ(answered(), "ok3");
 }
 
-TEST_F(DriverOfAServer, WritesALargeRoundOnTheLogLaneAndASmallOneOnTheLoop) {
-  become_leader();
-  const std::uint64_t before = runtime->counters(Lane::log).lane_tasks;
-  propose(100);
-  settle();
-  EXPECT_EQ(listener->view.durable_index, LogIndex{102});
-  EXPECT_EQ(runtime->counters(Lane::log).lane_tasks, before);
-  while (listener->view.commit_index < LogIndex{102} && !HasFailure()) {
-    accept_append("b");
-    settle();
-  }
-  propose(RoundSizes{}.large_write_bytes / wire::kEntryBytesMin);
-  settle();
-  EXPECT_EQ(listener->view.durable_index, listener->view.last_log.index);
-  EXPECT_EQ(runtime->counters(Lane::log).lane_tasks, before + 1);
-}
-
 TEST_F(DriverOfAServer, SendsOneRoundInSeveralRequestsIfItIsLarge) {
   become_leader();
   propose(10);

@@ -14,8 +14,7 @@ struct ResourceUse {
   // Taken from the inbox.
   std::size_t open_waiters = 0;  ///< PendingEntries::size()
   std::size_t open_rounds = 0;   ///< uncommitted rounds of proposals
-  bool splits_rounds = false;
-  std::size_t open_calls = 0;  ///< with queries
+  std::size_t open_calls = 0;    ///< with queries
   std::size_t running_queries = 0;
   std::size_t applied_waits = 0;
   std::size_t leader_waits = 0;
@@ -29,8 +28,6 @@ struct ResourceUse {
   std::size_t open_requests = 0;  ///< from them, without an answer yet
   std::size_t links = 0;
   std::size_t requests_on_a_link = 0;  ///< unanswered, on the link with most of them
-  bool has_distant_rounds = false;     ///< ProposalBatcher::overlaps()
-  bool holds_entries = false;          ///< core::Consensus::holds_entries()
   // For the state machine.
   std::size_t parts_read_ahead = 0;
 };

@@ -9,24 +9,15 @@
 namespace proa::detail {
 namespace {
 
-constexpr Duration kShortWriteMax = std::chrono::microseconds{2000};
-constexpr Duration kShortCallMax = std::chrono::microseconds{1000};
+/// While more than a few short tasks of a lane take longer, they run on the threads of the pool.
+constexpr Duration kShortTaskMax = std::chrono::milliseconds{2};
 /// So many turns pass until an answer of the state machine has left through a client's socket.
 constexpr unsigned kTurnsOfAnswers = 3;
 /// The write and the call of one node. Those of further nodes would add up on the loop's thread.
 constexpr std::size_t kShortTasksMax = 2;
 
 Duration short_task_max(Lane lane) {
-  switch (lane) {
-    case Lane::log:
-      return kShortWriteMax;
-    case Lane::fsm:
-      return kShortCallMax;
-    case Lane::reader:
-    case Lane::snapshot:
-      return {};
-  }
-  return {};
+  return lane == Lane::log || lane == Lane::fsm ? kShortTaskMax : Duration{};
 }
 
 /// State of a thread while it runs tasks of lanes.

@@ -20,13 +20,6 @@ constexpr std::size_t kWriteBytes = std::size_t{256} << 10;
 /// A server that stores a copy needs all of it before it goes on, and larger writes end sooner.
 constexpr std::size_t kCopyWriteBytes = std::size_t{1} << 20;
 
-/// The bytes until the next sync of a copy, after one of `bytes` that `took` this long.
-std::uint64_t copy_sync_bytes(std::uint64_t bytes, Duration took) {
-  using Store = FileSnapshotStore;
-  const auto fitting = (Store::kCopySyncTime * bytes) / std::max(took, Duration{1});
-  return std::clamp<std::uint64_t>(fitting, Store::kSyncBytes, Store::kCopySyncBytesMax);
-}
-
 /// The first time that is later than those in the ids with this prefix. The id decides which of
 /// two snapshots with the same end is the newest, also if the clock went back between them.
 std::int64_t milliseconds_after(const std::vector<SnapshotMeta>& stored,
@@ -93,8 +86,11 @@ Result<std::uint64_t> crc_of(const File& file) {
 /// snapshot's own directory before the rename.
 class FileSnapshotStore::Sink final : public SnapshotSink {
  public:
+  /// `copy_bytes`: the size of a copy; 0 for a new state.
   Sink(std::shared_ptr<Folder> folder, SnapshotMeta meta, std::uint64_t copy_bytes)
-      : folder_(std::move(folder)), file_{.meta = std::move(meta)}, copy_bytes_(copy_bytes) {
+      : folder_(std::move(folder)),
+        file_{.meta = std::move(meta)},
+        write_bytes_(copy_bytes > 0 ? kCopyWriteBytes : kWriteBytes) {
     unfinished_ = store::unfinished_name(file_.meta.id);
   }
   ~Sink() override { (void)cancel(); }  // the next create removes the rest
@@ -170,19 +166,9 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
       file_.meta.size += bytes.size();
     borrowed_.clear();
     buffer_.clear();
-    const bool more_writes_follow = file_.meta.size + write_bytes_ <= copy_bytes_;
-    const std::uint64_t unsynced_max = more_writes_follow ? sync_bytes_ : kSyncBytes;
-    return file_.meta.size - synced_ < unsynced_max ? Result<void>{} : sync();
-  }
-
-  Result<void> sync() {
-    const std::uint64_t bytes = file_.meta.size - std::exchange(synced_, file_.meta.size);
-    Fn<Instant()>& now = folder_->options().now;
-    if (!now) return state_->sync();
-    const Instant begun = now();
-    PROA_TRY(state_->sync());
-    sync_bytes_ = copy_sync_bytes(bytes, now() - begun);
-    return {};
+    if (file_.meta.size - synced_ < kSyncBytes) return {};
+    synced_ = file_.meta.size;
+    return state_->sync();
   }
 
   Result<void> publish() {
@@ -206,9 +192,7 @@ class FileSnapshotStore::Sink final : public SnapshotSink {
 
   std::shared_ptr<Folder> folder_;
   store::MetaFile file_;
-  const std::uint64_t copy_bytes_;  ///< the size of a copy; 0 for a new state
-  const std::size_t write_bytes_ = copy_bytes_ > 0 ? kCopyWriteBytes : kWriteBytes;
-  std::uint64_t sync_bytes_ = kSyncBytes;  ///< of a copy, between the last sync and the next one
+  const std::size_t write_bytes_;
   std::string unfinished_;
   std::unique_ptr<File> state_;
   std::vector<std::byte> buffer_;

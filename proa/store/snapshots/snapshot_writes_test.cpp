@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <chrono>
 #include <new>
 #include <span>
 #include <string>
@@ -20,7 +19,6 @@ namespace {
 
 using ::testing::Each;
 using ::testing::ElementsAre;
-using namespace std::chrono_literals;
 
 constexpr std::size_t kStateBytes = std::size_t{1025} << 10;
 
@@ -51,47 +49,21 @@ TEST(SnapshotWrites, AreSmallForANewStateAndLargeForACopy) {
   EXPECT_THAT(kibibytes_of_writes({.size = kStateBytes}), ElementsAre(1024, 1));
 }
 
-/// The MiB that each sync of a state of 100 MiB makes durable. The disk needs the times of
-/// `per_mebibyte`, one for each sync and the last for all further ones. Empty: no clock.
-std::vector<std::uint64_t> mebibytes_of_syncs(const SnapshotMeta& meta,
-                                              const std::vector<Duration>& per_mebibyte) {
+TEST(SnapshotSyncs, FollowEveryEightMebibytes) {
   std::vector<std::uint64_t> syncs;
   std::uint64_t unsynced = 0;
-  Instant now;
   const auto files = std::make_shared<testing::SimFileSystem>(
       std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1));
   files->set_on_change([&](const testing::DiskOperation& change) {
     if (!change.path.ends_with("state.bin")) return;
     unsynced += change.bytes;
-    if (std::string_view{change.what} != "sync" || unsynced == 0) return;
-    syncs.push_back(std::exchange(unsynced, 0) >> 20);
-    if (per_mebibyte.empty()) return;
-    now = now +
-          multiplied(per_mebibyte[std::min(syncs.size(), per_mebibyte.size()) - 1], syncs.back());
+    if (std::string_view{change.what} == "sync") syncs.push_back(std::exchange(unsynced, 0) >> 20);
   });
-  FileSnapshotOptions options;
-  if (!per_mebibyte.empty()) options.now = [&now] { return now; };
-  FileSnapshotStore store{files, "/data", std::move(options)};
-  const auto sink = store.create(meta).value();
-  const std::vector<std::byte> mebibyte(std::size_t{1} << 20);
-  for (int written = 0; written < 100; ++written)
-    EXPECT_TRUE(sink->write(mebibyte));
-  EXPECT_LT(unsynced, FileSnapshotStore::kSyncBytes) << "a leader closes a restore on its loop";
-  EXPECT_TRUE(sink->close());
-  return syncs;
-}
-
-TEST(SnapshotSyncs, OfACopyFollowTheSpeedOfTheDisk) {
-  const SnapshotMeta copy{.size = 100 << 20};
-  EXPECT_THAT(mebibytes_of_syncs(copy, {0ms}), ElementsAre(8, 32, 32, 28));
-  EXPECT_THAT(mebibytes_of_syncs(copy, {2ms}), ElementsAre(8, 25, 25, 25, 17));
-  EXPECT_THAT(mebibytes_of_syncs(copy, {1ms, 100ms, 100ms, 1ms}), ElementsAre(8, 32, 8, 8, 32, 12));
-}
-
-TEST(SnapshotSyncs, StaySmallForANewStateAndWithoutAClock) {
-  const auto small = ElementsAre(8, 8, 8, 8, 8, 8, 8, 8, 8, 8, 8, 8, 4);
-  EXPECT_THAT(mebibytes_of_syncs({}, {0ms}), small);
-  EXPECT_THAT(mebibytes_of_syncs({.size = 100 << 20}, {}), small);
+  FileSnapshotStore store{files, "/data", {}};
+  const auto sink = store.create({}).value();
+  ASSERT_TRUE(sink->write(std::vector<std::byte>(std::size_t{20} << 20)));
+  ASSERT_TRUE(sink->close());
+  EXPECT_THAT(syncs, ElementsAre(8, 8, 4));
 }
 
 /// Takes up to five pieces from the front of `rest`. Many end where a write of the file ends.

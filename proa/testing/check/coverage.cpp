@@ -122,8 +122,6 @@ const char* name_of(Sometimes condition) {
       "transfer refused",
       "change based on an old one",
       "rounds overlapped",
-      "rounds to distant servers overlapped",
-      "a majority got a round first",
   };
   static_assert(kNames.back() != nullptr, "one name for each");
   return at(kNames, condition);

@@ -136,11 +136,9 @@ enum class Sometimes : std::uint8_t {
   change_based_on_old_one,  ///< and was refused
   // The speed of a leader.
   rounds_overlapped,
-  distant_rounds_overlapped,
-  majority_got_round_first,  ///< see Config::majority_first
 };
 inline constexpr std::size_t kSometimes =
-    static_cast<std::size_t>(Sometimes::majority_got_round_first) + 1;
+    static_cast<std::size_t>(Sometimes::rounds_overlapped) + 1;
 const char* name_of(Sometimes condition);
 
 inline constexpr std::size_t kTuples = kReceivers * kAsked * kAnswers * kActiveFaults;

@@ -77,16 +77,14 @@ std::optional<std::string> beyond_limits(const driver::ResourceUse& held, const 
   // Committed commands of a follower: those being applied, and the next batch.
   const std::size_t forwarded =
       config.forward_to_leader ? 2 * reachable(config.apply_entries_max) : 0;
-  const std::size_t rounds_max = held.has_distant_rounds ? driver::ProposalBatcher::kOpenRoundsMax
-                                 : held.splits_rounds    ? 2
-                                                         : 1;
   return first_beyond(std::array{
       Limited{"proposals in the inbox", held.inbox_proposals, config.inbox_requests_max},
       Limited{"bytes of proposals in the inbox", held.inbox_bytes, config.inbox_bytes_max},
       Limited{"calls in the inbox", held.inbox_calls, calls_max(config)},
       Limited{"entries that are taken up and not answered", held.open_waiters,
               with_a_round(config.inbox_requests_max) + driver::kChangesInLogMax + forwarded},
-      Limited{"rounds that are not committed", held.open_rounds, rounds_max},
+      Limited{"rounds that are not committed", held.open_rounds,
+              driver::ProposalBatcher::kOpenRoundsMax},
       Limited{"open calls", held.open_calls, driver::kOpenCallsMax + 1},
       Limited{"queries with the state machine", held.running_queries, driver::Queries::kBatchMax},
       Limited{"callers that wait for an index", held.applied_waits, 2 * driver::kOpenCallsMax},

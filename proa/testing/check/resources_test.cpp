@@ -57,11 +57,7 @@ TEST_F(ResourcesOfAServer, ExceedALimitWithOneMore) {
   EXPECT_EQ(beyond({.inbox_calls = 245}), "245 calls in the inbox, at most 244");
   EXPECT_EQ(beyond({.open_waiters = 85}),
             "85 entries that are taken up and not answered, at most 84");
-  EXPECT_EQ(beyond({.open_rounds = 2}), "2 rounds that are not committed, at most 1");
-  EXPECT_EQ(beyond({.open_rounds = 3, .splits_rounds = true}),
-            "3 rounds that are not committed, at most 2");
-  EXPECT_EQ(beyond({.open_rounds = 19, .has_distant_rounds = true}),
-            "19 rounds that are not committed, at most 18");
+  EXPECT_EQ(beyond({.open_rounds = 19}), "19 rounds that are not committed, at most 18");
   EXPECT_EQ(beyond({.open_calls = 65538}), "65538 open calls, at most 65537");
   EXPECT_EQ(beyond({.running_queries = 1025}), "1025 queries with the state machine, at most 1024");
   EXPECT_EQ(beyond({.applied_waits = 131073}),

@@ -409,11 +409,7 @@ void SimCluster::check_limits(std::size_t server, const driver::ResourceUse& hel
   if (const auto beyond = beyond_limits(held, machine.config, basis)) {
     invariants_->violated("bounded resources: " + servers_[server].id.value + " holds " + *beyond);
   }
-  if (held.open_rounds > 1) {
-    invariants_->coverage().happened(held.has_distant_rounds ? Sometimes::distant_rounds_overlapped
-                                                             : Sometimes::rounds_overlapped);
-  }
-  if (held.holds_entries) invariants_->coverage().happened(Sometimes::majority_got_round_first);
+  if (held.open_rounds > 1) invariants_->coverage().happened(Sometimes::rounds_overlapped);
   if (++machine.limit_checks % kChecksPerDiskCheck != 0) return;
   if (invariants_->shadow(server).corrupted) machine.limits.allow_more_snapshots();
   if (const auto beyond = machine.limits.check(kept_on(*machine.disk), basis)) {

@@ -25,13 +25,11 @@ class CoreProbe final : public driver::Probe {
 
   driver::RoundSizes round_sizes() const override {
     if (!small_rounds_) return {};
-    return {.split_commands = 2,
+    return {.round_commands = 2,
             .round_bytes = 16 << 10,
             .large_write_bytes = 512,
             .undurable_bytes = 16 << 10,
-            .replay_part_bytes = 512,
-            .steady_gap = std::chrono::seconds{1},
-            .steady_period_rounds = 4};
+            .replay_part_bytes = 512};
   }
   void taken(const core::Effects&, const core::View& view) override {
     Invariants::CoreState state{
