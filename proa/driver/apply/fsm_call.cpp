@@ -10,9 +10,9 @@ namespace proa::driver {
 namespace {
 
 /// The commands of one call of apply.
-class Call final : public Responses {
+class BatchCall final : public Responses {
  public:
-  Call(Fsm& fsm, const EntryView& entries, FsmAnswers& answers)
+  BatchCall(Fsm& fsm, const EntryView& entries, FsmAnswers& answers)
       : fsm_(fsm), first_(entries.first_index()), done_(fsm.durable_index()), answers_(answers) {
     commands_.reserve(entries.size());
   }
@@ -64,7 +64,7 @@ class Call final : public Responses {
   std::vector<Committed> commands_;
 };
 
-Result<void> run(Fsm& fsm, const Entry& entry, Call& call, LogIndex& last_change) {
+Result<void> run(Fsm& fsm, const Entry& entry, BatchCall& call, LogIndex& last_change) {
   switch (entry.kind) {
     case EntryKind::command:
       last_change = entry.index;
@@ -95,7 +95,7 @@ Result<void> run(Fsm& fsm, const Entry& entry, Call& call, LogIndex& last_change
 Result<void> run(Fsm& fsm, const EntryView& entries, FsmAnswers& answers) {
   if (entries.empty()) return {};
   if (!answers.wanted.empty()) answers.responses.resize(answers.wanted.size());
-  Call call{fsm, entries, answers};
+  BatchCall call{fsm, entries, answers};
   for (const EntryRun& part : entries.runs()) {
     for (const Entry& entry : part.entries())
       PROA_TRY(run(fsm, entry, call, answers.last_change));
