@@ -22,7 +22,7 @@ endif()
 option(PROA_WERROR "Treat warnings in our own code as errors" ${proa_werror_default})
 option(PROA_MUTANTS "Compile in the known bugs that the simulator must find (test only)" OFF)
 option(PROA_FUZZ "Build the fuzzers of the parsers, which needs clang" OFF)
-option(PROA_PRECOMPILE "Read the standard headers once, from a precompiled header" OFF)
+option(PROA_UNITY "Compile the sources of each target as one file, in a quarter of the time" ON)
 set(PROA_SANITIZE "" CACHE STRING "Sanitizers for everything built here, e.g. address,undefined")
 
 # The sources are C++23, also inside a project of an older standard. The public headers need only C++20.
@@ -45,7 +45,6 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
 include(ProaCompiler)
 include(ProaDependencies)
-include(ProaPrecompiled)
 include(ProaLibrary)
 
 if(PROA_TESTS)
@@ -69,13 +68,8 @@ endif()
 if(PROA_TESTS)
   list(APPEND proa_folders tools tests bench interop examples)
 endif()
-# The glob is looked at in every build, so that a folder that arrives is not missed.
-file(GLOB proa_present RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS
-     proa/*/CMakeLists.txt server/*/CMakeLists.txt */CMakeLists.txt)
 foreach(folder IN LISTS proa_folders)
-  if("${folder}/CMakeLists.txt" IN_LIST proa_present)
-    add_subdirectory(${folder})
-  endif()
+  add_subdirectory(${folder})
 endforeach()
 
 if(PROA_INSTALL)

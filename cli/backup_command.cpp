@@ -16,7 +16,7 @@ namespace json = boost::json;
 using namespace std::chrono_literals;
 using server::CallKind;
 
-constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
+constexpr std::size_t kCallPieceBytes = std::size_t{1} << 20;
 constexpr Duration kPieceLimit = 60s;
 
 /// Shows on a terminal how much is done.
@@ -128,7 +128,7 @@ Result<LastPiece> upload(AdminClient& client, BackupReader& file, CallKind kind)
   const std::uint64_t id = CallReader{begun}.u64();
   Progress progress{"restore", meta.bytes};
   for (std::uint64_t sent = 0;;) {
-    PROA_TRY(const SharedBytes piece, file.read(kPieceBytes));
+    PROA_TRY(const SharedBytes piece, file.read(kCallPieceBytes));
     sent += piece.size();
     progress.add(piece.size());
     const SharedBytes body = CallWriter{}.u64(id).u32(crc32c(piece)).bytes(piece).take();

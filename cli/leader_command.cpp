@@ -11,7 +11,7 @@ namespace json = boost::json;
 
 constexpr int kTransfersMax = 3;
 
-std::string name_of(const Server& server) { return std::string{server::name_of(server.id)}; }
+std::string short_name(const Server& server) { return std::string{server::name_of(server.id)}; }
 
 Exit print_leader(const ClusterOptions& options, const ClusterView& view) {
   if (!view.leader) {
@@ -20,13 +20,13 @@ Exit print_leader(const ClusterOptions& options, const ClusterView& view) {
   }
   const std::string& clients = view.member(view.leader->id)->status->client_address;
   if (options.json) {
-    line(json::serialize(json::object{{"name", name_of(*view.leader)},
+    line(json::serialize(json::object{{"name", short_name(*view.leader)},
                                       {"id", view.leader->id.value},
                                       {"address", view.leader->address.value},
                                       {"client_address", clients},
                                       {"term", view.term.value}}));
   } else {
-    line("leader " + name_of(*view.leader) + "   term " + to_string(view.term) + "   clients " +
+    line("leader " + short_name(*view.leader) + "   term " + to_string(view.term) + "   clients " +
          clients + "   peers " + view.leader->address.value);
   }
   return Exit::ok;
@@ -60,7 +60,7 @@ Exit transfer_leadership(const ClusterOptions& options, const std::string& name)
       if (attempt == kTransfersMax) {
         return report(
             Exit::failed,
-            name_of(*after->leader) + " leads after " + std::to_string(attempt) + " transfers",
+            short_name(*after->leader) + " leads after " + std::to_string(attempt) + " transfers",
             "see proa status, and whether another command moves the leadership");
       }
     }

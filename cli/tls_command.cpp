@@ -34,7 +34,7 @@ struct InitOptions {
   bool renew = false;
 };
 
-Failure failed(const std::string& what, const std::string& path) {
+Failure file_error(const std::string& what, const std::string& path) {
   return refused(Errc::io_error, "cannot " + what + " " + path + ": " + std::strerror(errno));
 }
 
@@ -43,18 +43,18 @@ Result<void> write_file(const std::string& path, const std::string& text, mode_t
   const std::string unfinished = path + ".new";
   ::unlink(unfinished.c_str());  // left by a run that was killed
   const int file = ::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-  if (file < 0) return failed("create", unfinished);
+  if (file < 0) return file_error("create", unfinished);
   const bool written =
       ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
       ::fsync(file) == 0;
   if (!written) {
-    const Failure why = failed("write", unfinished);
+    const Failure why = file_error("write", unfinished);
     ::close(file);
     ::unlink(unfinished.c_str());
     return why;
   }
   ::close(file);
-  if (std::rename(unfinished.c_str(), path.c_str()) != 0) return failed("create", path);
+  if (std::rename(unfinished.c_str(), path.c_str()) != 0) return file_error("create", path);
   return {};
 }
 
@@ -67,13 +67,13 @@ Result<std::string> read_file(const std::string& path) {
   std::ifstream file{path, std::ios::binary};
   std::ostringstream text;
   text << file.rdbuf();
-  if (!file) return failed("read", path);
+  if (!file) return file_error("read", path);
   return text.str();
 }
 
 Result<void> make_directory(const std::string& path) {
   if (::mkdir(path.c_str(), 0700) == 0 || errno == EEXIST) return {};
-  return failed("create the directory", path);
+  return file_error("create the directory", path);
 }
 
 /// The CA of the directory, made at the first run.

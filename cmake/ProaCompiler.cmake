@@ -3,11 +3,7 @@
 
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   find_program(PROA_CCACHE ccache)
-  if(PROA_CCACHE AND PROA_PRECOMPILE)
-    # Without this ccache does not cache a file with a precompiled header.
-    set(CMAKE_CXX_COMPILER_LAUNCHER
-        ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${PROA_CCACHE})
-  elseif(PROA_CCACHE)
+  if(PROA_CCACHE)
     set(CMAKE_CXX_COMPILER_LAUNCHER ${PROA_CCACHE})
   endif()
 endif()
@@ -20,6 +16,10 @@ target_compile_options(proa_options INTERFACE
   # With -O3 or sanitizers g++ has false alarms for std::variant. Other builds keep this warning.
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:-Wno-maybe-uninitialized>
   $<$<BOOL:${PROA_WERROR}>:-Werror>)
+# In a unity build g++ takes each source for a header, which must not use the types of unnamed namespaces.
+if(PROA_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(proa_options INTERFACE -Wno-subobject-linkage)
+endif()
 if(PROA_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(proa_options INTERFACE -Wno-maybe-uninitialized)
 endif()

@@ -37,6 +37,20 @@ macro(_proa_parse)
   _proa_check_layer(${name} ${arg_LAYER} ${arg_DEPS})
 endmacro()
 
+# A unity build: the sources of the target share their headers and templates. So their names in unnamed
+# namespaces must differ. Sources with a UNITY_GROUP of their own become another object file.
+function(_proa_compile_as_one target)
+  get_target_property(sources ${target} SOURCES)
+  foreach(source IN LISTS sources)
+    get_source_file_property(group ${source} UNITY_GROUP)
+    if(NOT group)
+      set_source_files_properties(${source} PROPERTIES UNITY_GROUP all)
+    endif()
+  endforeach()
+  set_target_properties(${target} PROPERTIES
+    UNITY_BUILD ${PROA_UNITY} UNITY_BUILD_MODE GROUP UNITY_BUILD_RELOCATABLE ON)
+endfunction()
+
 # One test program from TESTS; each of its tests is a test of CTest, named <name>.<Suite>.<Test>.
 # TEST_DEPS may name targets of any layer, also of folders that are read later (proa/testing).
 function(_proa_add_tests name)
@@ -45,7 +59,7 @@ function(_proa_add_tests name)
   add_executable(${name}_test ${arg_SOURCES})
   target_link_libraries(${name}_test PRIVATE
     ${_proa_targets} ${arg_LINK} proa_options GTest::gtest_main GTest::gmock)
-  proa_precompile(${name}_test precompiled_tests)
+  _proa_compile_as_one(${name}_test)
   gtest_discover_tests(${name}_test
     DISCOVERY_MODE PRE_TEST NO_PRETTY_VALUES TEST_PREFIX "${name}." PROPERTIES TIMEOUT 300)
 endfunction()
@@ -64,7 +78,7 @@ function(proa_library name)
     target_link_libraries(proa_${name} PUBLIC ${_proa_targets} ${arg_LINK})
     target_link_libraries(proa_${name} PRIVATE $<BUILD_INTERFACE:proa_options>)
     target_compile_features(proa_${name} PUBLIC cxx_std_20)
-    proa_precompile(proa_${name} precompiled)
+    _proa_compile_as_one(proa_${name})
   else()
     add_library(proa_${name} INTERFACE)
     target_include_directories(proa_${name} INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
@@ -87,7 +101,7 @@ function(proa_executable name)
   add_executable(${name} ${arg_SOURCES})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PRIVATE ${_proa_targets} ${arg_LINK} proa_options)
-  proa_precompile(${name} precompiled)
+  _proa_compile_as_one(${name})
   set_target_properties(${name} PROPERTIES
     PROA_LAYER ${arg_LAYER} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 endfunction()
@@ -101,7 +115,7 @@ function(proa_test name)
 endfunction()
 
 # proa_define_folders(<source> ...): gives these tests the macros PROA_SOURCE_DIR and PROA_BUILD_DIR.
-# Checkouts cannot share such a source in ccache, so the other tests do not get them.
+# Checkouts cannot share such a source in ccache, so it is compiled apart from the other tests.
 function(proa_define_folders)
   set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_DEFINITIONS
     PROA_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PROA_BUILD_DIR="${PROJECT_BINARY_DIR}")

@@ -17,7 +17,7 @@ constexpr int kMantissaBits = 64;
 constexpr int kSmallestPower = -16445;  ///< of 2: the smallest positive number
 constexpr int kInfinitePower = 16384;   ///< of 2: the smallest number that is too large
 constexpr int kGuardBits = 2;
-constexpr std::size_t kTextBytesMax = 5119;  ///< the limit of Redis
+constexpr std::size_t kDecimalBytesMax = 5119;  ///< the limit of Redis
 constexpr unsigned kDecimals = 17;
 /// Beyond these the value is infinite or rounds to zero, whatever its digits.
 constexpr int kDecimalExponentMax = 5000;
@@ -137,7 +137,7 @@ std::optional<Number> parse_hexadecimal(std::string_view text) {
 
 /// The result is not finite only for the words `inf` and `infinity`.
 std::optional<Number> parse(std::string_view text) {
-  if (text.empty() || text.size() > kTextBytesMax) return std::nullopt;
+  if (text.empty() || text.size() > kDecimalBytesMax) return std::nullopt;
   const bool negative = text.front() == '-';
   if (negative || text.front() == '+') text.remove_prefix(1);
   if (equal_ignoring_case(text, "inf") || equal_ignoring_case(text, "infinity"))
@@ -151,7 +151,7 @@ std::optional<Number> parse(std::string_view text) {
   return number;
 }
 
-std::string text_of(const Number& number) {
+std::string number_text(const Number& number) {
   const Integer scaled = in_units(
       {.mantissa = abs(number.mantissa) * pow(Integer{10}, kDecimals), .power = number.power}, 0);
   if (scaled == 0) return "0";
@@ -175,7 +175,7 @@ std::variant<std::string, DecimalError> add_decimals(std::string_view a, std::st
   const Number sum =
       rounded({.mantissa = in_units(*first, power) + in_units(*second, power), .power = power});
   if (!is_finite(sum)) return DecimalError::not_finite;
-  return text_of(sum);
+  return number_text(sum);
 }
 
 }  // namespace proa::kv

@@ -16,7 +16,7 @@
 namespace proa::kv {
 namespace {
 
-constexpr std::uint8_t kString = 0;
+constexpr std::uint8_t kRdbString = 0;
 constexpr std::uint16_t kVersion = 10;  ///< of the format; strings are the same in all versions
 constexpr std::size_t kVersionBytes = 2;
 constexpr std::size_t kChecksumBytes = 8;
@@ -193,7 +193,7 @@ class StringReader {
 SharedBytes dump_of(ByteView value) {
   ByteWriter bytes;
   bytes.reserve(value.size() + kDumpFramingBytesMax);
-  bytes.u8(kString);
+  bytes.u8(kRdbString);
   if (!put_integer(bytes, text_of(value))) {
     put_length(bytes, value.size());
     bytes.raw(value);
@@ -211,7 +211,7 @@ std::variant<SharedBytes, Refusal> restored(ByteView dump) {
     return wrong;
   }
   const ByteView value = dump.first(checked - kVersionBytes);
-  if (value.empty() || static_cast<std::uint8_t>(value.front()) != kString) {
+  if (value.empty() || static_cast<std::uint8_t>(value.front()) != kRdbString) {
     return Refusal{"ERR Bad data format"};
   }
   StringReader from{value.subspan(1)};

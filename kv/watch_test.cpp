@@ -10,14 +10,14 @@
 namespace proa::kv {
 namespace {
 
-constexpr WallTime second(std::int64_t number) { return {.unix_seconds = number}; }
+constexpr WallTime watch_second(std::int64_t number) { return {.unix_seconds = number}; }
 
 class WatchedKeys : public ::testing::Test {
  public:
   WatchedKeys() { run(ExpireCommand{}); }
 
   Reply run(const Command& command, std::int64_t at = 100) {
-    return apply(store, command, LogIndex{++index}, second(at));
+    return apply(store, command, LogIndex{++index}, watch_second(at));
   }
   void set(std::string_view key, Expiry expiry = {}) {
     run(SetCommand{.key = view_of(key), .value = view_of("v"), .expiry = expiry});
@@ -109,11 +109,11 @@ TEST(WatchedKey, NeedsAnEntryOfTheLogBeforeTheStoreRemembersDeletions) {
   Store store;
   const Query query{.kind = QueryKind::modified, .keys = {SharedBytes::copy_of("k")}};
   apply(store, SetCommand{.key = view_of("k")}, LogIndex{5});
-  EXPECT_EQ(store.answer(query, second(1)), Reply{std::int64_t{5}});
+  EXPECT_EQ(store.answer(query, watch_second(1)), Reply{std::int64_t{5}});
   apply(store, DeleteCommand{.keys = {view_of("k")}}, LogIndex{6});
-  EXPECT_EQ(store.answer(query, second(1)), std::nullopt);
+  EXPECT_EQ(store.answer(query, watch_second(1)), std::nullopt);
   apply(store, ExpireCommand{}, LogIndex{7});
-  EXPECT_EQ(store.answer(query, second(1)), Reply{std::int64_t{-6}});
+  EXPECT_EQ(store.answer(query, watch_second(1)), Reply{std::int64_t{-6}});
 }
 
 }  // namespace

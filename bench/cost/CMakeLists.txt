@@ -1,5 +1,6 @@
 # What a write costs in figures that do not depend on the speed of the machine.
 set(cluster ${PROJECT_SOURCE_DIR}/bench/library/cluster_load)
+set_source_files_properties(counted_calls.cpp PROPERTIES UNITY_GROUP counted)  # it replaces operator new
 proa_executable(write_costs
   LAYER   11
   DEPS    node runtime store transport

@@ -6,6 +6,8 @@ else()
   set(isal "")
 endif()
 
+set_source_files_properties(${checksum} PROPERTIES UNITY_GROUP checksum)  # tests/without replaces it
+
 proa_library(base
   LAYER   0
   SOURCES assert.cpp byte_reader.cpp byte_writer.cpp bytes.cpp error.cpp hex.cpp host_port.cpp ids.cpp time.cpp

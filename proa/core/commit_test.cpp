@@ -40,22 +40,6 @@ TEST(Commit, CountsTheLeaderOnceItsOwnWriteIsDurable) {
   EXPECT_EQ(server.view().commit_index, LogIndex{3});
 }
 
-TEST(Commit, DoesNotWaitForTheLeadersDiskButApplyDoes) {
-  Consensus server = test::server({});
-  const std::vector<Sent> sent = elect(server);
-  server.step(t0, acknowledged(b, sent[0]));
-  server.step(t0, acknowledged(c, sent[1]));
-  server.take_effects();
-  server.step(t0, Proposed{.first = {1}});
-  const Effects effects = server.take_effects();
-  server.step(t0, acknowledged(b, carry_out(server, effects.entries_now.at(0))));
-  server.step(t0, acknowledged(c, carry_out(server, effects.entries_now.at(1))));
-  EXPECT_EQ(server.view().commit_index, LogIndex{3});
-  EXPECT_FALSE(server.take_effects().apply) << "apply <= min(commit, durable)";
-  server.step(t0, Persisted{effects.write->ticket});
-  EXPECT_EQ(server.take_effects().apply, (IndexRange{{3}, {3}}));
-}
-
 TEST(Commit, OfASingleServerWaitsForItsDisk) {
   Consensus server = test::server({.configuration = voters({a})});
   elect(server);

@@ -8,7 +8,7 @@ using ::testing::HasSubstr;
 const Sent kPreVote{.term = {2}, .kind = SentKind::vote};
 
 /// Server a after bootstrap_cluster and its first election timeout.
-Consensus new_server() {
+Consensus unbootstrapped_server() {
   StoredState stored{.hard_state = {.term = {1}, .cluster = {7}}};
   stored.log.log = entries_of({1}, {1}, {{voters({a, b, c}), {1}}});
   Consensus server{t0, options_for({.pre_vote = true}), stored};
@@ -17,7 +17,7 @@ Consensus new_server() {
   return server;
 }
 
-Input granted(const ServerId& from) {
+Input pre_vote_granted(const ServerId& from) {
   return replied(from, RequestPreVoteReply{.term = {2}, .granted = true}, kPreVote);
 }
 Input failed(const ServerId& to, bool is_other_cluster = false) {
@@ -26,35 +26,35 @@ Input failed(const ServerId& to, bool is_other_cluster = false) {
 bool campaigns(const Consensus& server) { return server.view().term == Term{2}; }
 
 TEST(FirstElection, WaitsUntilEveryServerHasAnswered) {
-  Consensus server = new_server();
-  server.step(late(), granted(b));
+  Consensus server = unbootstrapped_server();
+  server.step(late(), pre_vote_granted(b));
   EXPECT_FALSE(campaigns(server)) << "c may belong to another cluster";
   server.step(late(), replied(c, RequestPreVoteReply{.term = {2}}, kPreVote));
   EXPECT_TRUE(campaigns(server));
 }
 
 TEST(FirstElection, DoesNotWaitForAServerThatIsDown) {
-  Consensus server = new_server();
-  server.step(late(), granted(b));
+  Consensus server = unbootstrapped_server();
+  server.step(late(), pre_vote_granted(b));
   server.step(late(), failed(c));
   EXPECT_TRUE(campaigns(server));
 }
 
 TEST(FirstElection, WaitsNoLongerThanAnElectionTimeout) {
-  Consensus server = new_server();
-  server.step(late(), granted(b));
+  Consensus server = unbootstrapped_server();
+  server.step(late(), pre_vote_granted(b));
   server.step(late(late()), DeadlineReached{});
   EXPECT_TRUE(campaigns(server));
 }
 
 // The third server ran alone before and has data, which would be missing in the new cluster.
 TEST(FirstElection, IsNotHeldWhileAServerBelongsToAnotherCluster) {
-  Consensus server = new_server();
+  Consensus server = unbootstrapped_server();
   server.step(late(), failed(c, true));
-  server.step(late(), granted(b));
+  server.step(late(), pre_vote_granted(b));
   server.step(late(late()), DeadlineReached{});
   server.take_effects();
-  server.step(late(late()), granted(b));
+  server.step(late(late()), pre_vote_granted(b));
   server.step(late(late()), failed(c));
   EXPECT_FALSE(campaigns(server)) << "it is down now, but still has its data";
   EXPECT_THAT(server.view().bootstrap_obstacle, HasSubstr("c at c:1 belongs to another cluster"));
@@ -64,7 +64,7 @@ TEST(FirstElection, IsNotHeldWhileAServerBelongsToAnotherCluster) {
   ASSERT_EQ(effects.complete.size(), 1U);
   EXPECT_THAT(effects.complete[0].error->detail, HasSubstr("c at c:1 belongs to another cluster"));
 
-  server.step(late(late()), granted(c));
+  server.step(late(late()), pre_vote_granted(c));
   EXPECT_TRUE(campaigns(server)) << "it was set up anew";
   EXPECT_EQ(server.view().bootstrap_obstacle, "");
 }
@@ -76,7 +76,7 @@ TEST(FirstElection, IsTheOnlyOneThatWaits) {
   Consensus server{t0, options_for({.pre_vote = true}), stored};
   server.step(late(), DeadlineReached{});
   server.step(late(), failed(c, true));
-  server.step(late(), granted(b));
+  server.step(late(), pre_vote_granted(b));
   EXPECT_TRUE(campaigns(server));
 }
 

@@ -3,7 +3,7 @@
 namespace proa::core::test {
 namespace {
 
-std::string log_of(const Consensus& server) { return to_string(server.view().last_log); }
+std::string terms_in_log(const Consensus& server) { return to_string(server.view().last_log); }
 
 Send accepted(Term term, std::uint64_t last_log_before) {
   return answer(AppendEntriesReply{.term = term, .last_log = {last_log_before}, .success = true});
@@ -51,7 +51,7 @@ TEST(AppendEntries, ReplacesConflictingEntries) {
           .ticket = {1}, .truncate_from = LogIndex{3}, .append = {{3}, {4}}, .commit_hint = {1}}));
   EXPECT_EQ(effects.appended,
             (std::vector<Appended>{ReceivedEntries{.request = {1}, .entries = {{3}, {4}}}}));
-  EXPECT_EQ(log_of(server), "3/4");
+  EXPECT_EQ(terms_in_log(server), "3/4");
 }
 
 // The request may be delayed: this server may have acknowledged later entries since.
@@ -61,7 +61,7 @@ TEST(AppendEntries, KeepsMatchingEntriesAndThoseAfterThem) {
   const Effects effects = server.take_effects();
   EXPECT_FALSE(effects.write);
   EXPECT_TRUE(effects.appended.empty());
-  EXPECT_EQ(log_of(server), "1/5");
+  EXPECT_EQ(terms_in_log(server), "1/5");
   EXPECT_EQ(effects.send_now, (std::vector{accepted({1}, 5)}));
 }
 
@@ -166,7 +166,7 @@ TEST(AppendEntries, ThatWouldReplaceCommittedEntriesIsRefusedAndReported) {
   EXPECT_EQ(effects.send_now, (std::vector{refused({2}, 3)}));
   ASSERT_EQ(effects.incidents.size(), 1U);
   EXPECT_EQ(effects.incidents[0].kind, Incident::Kind::commit_contradicted);
-  EXPECT_EQ(log_of(server), "1/3");
+  EXPECT_EQ(terms_in_log(server), "1/3");
 }
 
 TEST(AppendEntries, OfASecondLeaderOfTheTermIsRefusedAndReported) {
@@ -211,7 +211,7 @@ TEST(AppendEntries, OfAHigherTermMakesALeaderAFollower) {
   const Effects effects = server.take_effects();
   EXPECT_TRUE(effects.lost_leadership);
   EXPECT_EQ(server.view().leader, sender(b));
-  EXPECT_EQ(log_of(server), "9/2") << "its own no-op is replaced";
+  EXPECT_EQ(terms_in_log(server), "9/2") << "its own no-op is replaced";
 }
 
 // Requests come from the network: a malformed one must neither assert nor change the state.
@@ -271,7 +271,7 @@ TEST(AppendEntries, WithAHugeCommitIndexCommitsTheVerifiedEntries) {
 TEST(AppendEntries, FromTheFirstEntryKeepsTheTermsInOrder) {
   Consensus server = test::server({.log = {1, 5, 5}, .term = {5}});
   server.step(t0, received(append(b, {5}, {}, {1, 5, 5, 5})));
-  EXPECT_EQ(log_of(server), "5/4");
+  EXPECT_EQ(terms_in_log(server), "5/4");
 }
 
 TEST(AppendEntries, OfTermZeroIsRefused) {
@@ -288,14 +288,14 @@ TEST(AppendEntries, WithoutAnIdCountsAsTheKnownLeaders) {
   AppendEntriesInfo request = append(b, {1}, {{1}, {1}}, {1});
   request.leader.id = {};
   server.step(t0, received(request));
-  EXPECT_EQ(log_of(server), "1/2");
+  EXPECT_EQ(terms_in_log(server), "1/2");
   EXPECT_TRUE(server.take_effects().incidents.empty());
 }
 
 TEST(AppendEntries, IgnoresThePreviousTermOfTheFirstEntry) {
   Consensus server = test::server({.log = {}, .term = {7}, .commit_hint = {}});
   server.step(t0, received(append(b, {7}, {.term = {7}, .index = {}}, {3})));
-  EXPECT_EQ(log_of(server), "3/1");
+  EXPECT_EQ(terms_in_log(server), "3/1");
 }
 
 }  // namespace

@@ -72,7 +72,7 @@ TEST(ChangeOf, RefusesAChangeBasedOnAnOldConfiguration) {
 }
 
 /// A leader whose no-op, entry 2, is committed and stored by all.
-Consensus leader(const Configuration& configuration = voters({a, b, c})) {
+Consensus leader_of_members(const Configuration& configuration = voters({a, b, c})) {
   Consensus server = test::server({.configuration = configuration});
   for (const Sent& sent : elect(server)) {
     for (const Server& each : configuration.servers) {
@@ -87,7 +87,7 @@ Consensus leader(const Configuration& configuration = voters({a, b, c})) {
 TEST(Membership, AChangeIsUsedOnceAppended) {
   Configuration before = voters({a, b, c});
   before.servers.push_back(nonvoter(d));
-  Consensus server = leader(before);
+  Consensus server = leader_of_members(before);
   server.step(late(), change(ChangeKind::add_voter, d, "d:1"));
   const Effects effects = server.take_effects();
   Configuration expected = voters({a, b, c, d});
@@ -112,7 +112,7 @@ TEST(Membership, AChangeIsUsedOnceAppended) {
 
 // Thesis §4.2.1: until then the cluster commits without it.
 TEST(Membership, ANewVoterCountsOnceItHasCaughtUp) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), change(ChangeKind::add_voter, d, "d:1"));
   const Effects first = server.take_effects();
   const auto suffrage_of_d = [&server] {
@@ -136,7 +136,7 @@ TEST(Membership, ANewVoterCountsOnceItHasCaughtUp) {
 
 // Thesis §4.2.1. The leader takes 5000 commands during each round trip to d.
 TEST(Membership, ANewVoterThatLagsUnderLoadCountsAfterARoundWithinAnElectionTimeout) {
-  Consensus server = leader(voters({a}));
+  Consensus server = leader_of_members(voters({a}));
   Instant now = late();
   server.step(now, change(ChangeKind::add_voter, d, "d:1"));
   for (const Duration round_trip : {1500ms, 1500ms, 1500ms, 100ms, 100ms}) {
@@ -156,7 +156,7 @@ TEST(Membership, ANewVoterThatLagsUnderLoadCountsAfterARoundWithinAnElectionTime
 TEST(Membership, ANonvoterThatMovesGetsNoVoteBeforeItAnswersAtItsNewAddress) {
   Configuration before = voters({a});
   before.servers.push_back(nonvoter(d));
-  Consensus server = leader(before);
+  Consensus server = leader_of_members(before);
   server.step(late(), change(ChangeKind::add_voter, d, "elsewhere:1"));
   const Configuration& latest = server.view().latest_configuration.configuration;
   EXPECT_EQ(latest.find(d)->address.value, "elsewhere:1");
@@ -171,7 +171,7 @@ TEST(Membership, ANonvoterThatMovesGetsNoVoteBeforeItAnswersAtItsNewAddress) {
 
 // The removal waits for the entry that adds the nonvoter, which catches up meanwhile.
 TEST(Membership, ANewVoterDoesNotComeBackAfterItsRemoval) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), change(ChangeKind::add_voter, d, "d:1"));
   server.step(late(), change(ChangeKind::remove_server, d));
   for (int round = 0; round < 5; ++round) {
@@ -197,7 +197,7 @@ TEST(Membership, NoChangeBeginsBeforeACommitOfTheTerm) {
 
 // Thesis §4.1: one change at a time.
 TEST(Membership, ASecondChangeWaitsForTheFirst) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), change(ChangeKind::remove_server, c));
   server.step(late(), change(ChangeKind::add_nonvoter, d, "d:1"));
   const Effects effects = server.take_effects();
@@ -211,7 +211,7 @@ TEST(Membership, ASecondChangeWaitsForTheFirst) {
 }
 
 TEST(Membership, TheNumberOfWaitingChangesIsLimited) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   for (std::size_t i = 0; i < kWaitingChangesMax + 2; ++i) {
     server.step(late(), change(ChangeKind::add_nonvoter, d, "d:1"));
   }
@@ -233,7 +233,7 @@ TEST(Membership, WaitingChangesFailWhenLeadershipIsLost) {
 
 // Its vote waits for the commit of the entry that adds it, which the next leader may have.
 TEST(Membership, ANewVoterThatHasCaughtUpMayStayANonvoterWhenLeadershipIsLost) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), change(ChangeKind::add_voter, d, "d:1"));
   for (const SendEntries& send : take_and_persist(server, late()).entries_now) {
     const Sent sent = carry_out(server, send, late());
@@ -286,7 +286,7 @@ TEST(Membership, AServerMayCampaignUntilItsRemovalIsCommitted) {
 // configuration is committed.
 TEST(Membership, ARemovedLeaderStepsDownOnceItsRemovalIsCommitted) {
   for (const ChangeKind kind : {ChangeKind::remove_server, ChangeKind::demote_voter}) {
-    Consensus server = leader();
+    Consensus server = leader_of_members();
     server.step(late(), change(kind, a));
     const Effects effects = server.take_effects();
     server.step(late(), Persisted{effects.write->ticket});
@@ -309,7 +309,7 @@ TEST(Membership, ARemovedLeaderStepsDownOnceItsRemovalIsCommitted) {
 }
 
 TEST(Membership, ARemovedLeaderTellsOnlyTheTargetOfItsTransferToCampaign) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), change(ChangeKind::remove_server, a));
   server.step(late(), TransferRequested{.id = {9}, .to = c});
   const Effects effects = server.take_effects();
@@ -321,7 +321,7 @@ TEST(Membership, ARemovedLeaderTellsOnlyTheTargetOfItsTransferToCampaign) {
 }
 
 TEST(Membership, ARemovedServerGetsTheEntryAndItsCommitIndex) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), change(ChangeKind::remove_server, c));
   const Effects effects = server.take_effects();
   ASSERT_EQ(effects.entries_now.size(), 2U);
@@ -343,7 +343,7 @@ TEST(Membership, ARemovedServerGetsTheEntryAndItsCommitIndex) {
 
 // It may have lost the entries that it acknowledged before.
 TEST(Membership, AServerThatIsAddedAgainStartsWithoutAcknowledgedEntries) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), change(ChangeKind::remove_server, c));
   Effects effects = server.take_effects();
   const Sent old = carry_out(server, effects.entries_now[1], late());
@@ -361,7 +361,7 @@ TEST(Membership, AServerThatIsAddedAgainStartsWithoutAcknowledgedEntries) {
 
 // The addition begins in the step that commits the removal, when the old Progress still exists.
 TEST(Membership, AServerThatIsAddedAgainAtOnceCatchesUpAgain) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), change(ChangeKind::remove_server, c));
   server.step(late(), change(ChangeKind::add_voter, c, "c:1"));
   Effects effects = server.take_effects();
@@ -377,7 +377,7 @@ TEST(Membership, AServerThatIsAddedAgainAtOnceCatchesUpAgain) {
 }
 
 TEST(Membership, AFormerLeaderRollsBackAnUncommittedChange) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), change(ChangeKind::remove_server, c));
   take_and_persist(server, late());
   EXPECT_EQ(server.view().latest_configuration.index, LogIndex{3});
@@ -387,7 +387,7 @@ TEST(Membership, AFormerLeaderRollsBackAnUncommittedChange) {
 }
 
 TEST(Membership, ARemovedLeaderStaysWhenAnEarlierEntryIsCommitted) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), Proposed{.first = {8}});
   const Effects before = server.take_effects();
   server.step(late(), change(ChangeKind::remove_server, a));
@@ -400,7 +400,7 @@ TEST(Membership, ARemovedLeaderStaysWhenAnEarlierEntryIsCommitted) {
 
 // The target would get more entries to catch up with (thesis §3.10).
 TEST(Membership, AWaitingChangeDoesNotBeginDuringATransfer) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), change(ChangeKind::add_nonvoter, d, "d:1"));
   server.step(late(), change(ChangeKind::add_nonvoter, e, "e:1"));
   const Effects effects = server.take_effects();
@@ -412,7 +412,7 @@ TEST(Membership, AWaitingChangeDoesNotBeginDuringATransfer) {
 }
 
 TEST(Membership, AChangeDoesNotBeginWhileASnapshotIsRestored) {
-  Consensus server = leader();
+  Consensus server = leader_of_members();
   server.step(late(), RestoreRequested{.id = {9}, .snapshot_last = {100}});
   server.step(late(), change(ChangeKind::add_nonvoter, d, "d:1"));
   EXPECT_TRUE(server.take_effects().appended.empty());

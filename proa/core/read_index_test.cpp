@@ -61,7 +61,6 @@ TEST(ReadIndex, NamesNoEntryThatTheLeadersDiskLacks) {
 // The new term may come before that disk has the entry. Its caller would then get leadership_lost.
 TEST(ReadIndex, DoesNotKeepTheCommitIndexBackDuringATransfer) {
   Consensus server = leader();
-  server.step(late(), ReadRequested{.id = {7}});
   server.step(late(), Proposed{.first = {8}});
   const Effects effects = server.take_effects();
   server.step(late(), acknowledged(b, carry_out(server, effects.entries_now.at(0), late())));

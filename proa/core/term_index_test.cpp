@@ -5,10 +5,12 @@
 namespace proa::core::test {
 namespace {
 
-TermIndex log_of(const std::vector<std::uint64_t>& terms) { return TermIndex{entries_of(terms)}; }
+TermIndex index_of_terms(const std::vector<std::uint64_t>& terms) {
+  return TermIndex{entries_of(terms)};
+}
 
 TEST(TermIndex, KnowsTheTermOfEachEntry) {
-  const TermIndex log = log_of({1, 1, 4, 4, 5});
+  const TermIndex log = index_of_terms({1, 1, 4, 4, 5});
   EXPECT_EQ(log.term_at({1}), Term{1});
   EXPECT_EQ(log.term_at({2}), Term{1});
   EXPECT_EQ(log.term_at({3}), Term{4});
@@ -17,7 +19,7 @@ TEST(TermIndex, KnowsTheTermOfEachEntry) {
 }
 
 TEST(TermIndex, KnowsNoTermOutsideItsRange) {
-  TermIndex log = log_of({1, 1, 4, 4, 5});
+  TermIndex log = index_of_terms({1, 1, 4, 4, 5});
   EXPECT_EQ(log.term_at({6}), std::nullopt);
   log.compact({3});
   EXPECT_EQ(log.term_at({2}), std::nullopt);
@@ -46,14 +48,14 @@ TEST(TermIndex, ContinuesAfterASnapshot) {
 }
 
 TEST(TermIndex, FindsWhereATermStarts) {
-  const TermIndex log = log_of({1, 1, 4, 4, 5});
+  const TermIndex log = index_of_terms({1, 1, 4, 4, 5});
   EXPECT_EQ(log.start_of_term({2}), LogIndex{1});
   EXPECT_EQ(log.start_of_term({4}), LogIndex{3});
   EXPECT_EQ(log.start_of_term({5}), LogIndex{5});
 }
 
 TEST(TermIndex, FindsTheFirstEntryThatDiffers) {
-  const TermIndex log = log_of({1, 1, 4, 4, 5});
+  const TermIndex log = index_of_terms({1, 1, 4, 4, 5});
   EXPECT_EQ(log.first_difference(entries_of({1, 1, 4, 4, 5}), {1}), LogIndex{6}) << "none";
   EXPECT_EQ(log.first_difference(entries_of({4, 4}, {3}), {3}), LogIndex{5}) << "none, and shorter";
   EXPECT_EQ(log.first_difference(entries_of({4, 4, 4}, {3}), {3}), LogIndex{5});
@@ -63,7 +65,7 @@ TEST(TermIndex, FindsTheFirstEntryThatDiffers) {
 }
 
 TEST(TermIndex, TruncatesInsideATerm) {
-  TermIndex log = log_of({1, 1, 4, 4, 5});
+  TermIndex log = index_of_terms({1, 1, 4, 4, 5});
   log.truncate_from({4});
   EXPECT_EQ(log.last(), (LogPosition{.term = {4}, .index = {3}}));
   log.truncate_from({1});
@@ -73,7 +75,7 @@ TEST(TermIndex, TruncatesInsideATerm) {
 }
 
 TEST(TermIndex, CompactsUpToItsEnd) {
-  TermIndex log = log_of({1, 1, 4, 4, 5});
+  TermIndex log = index_of_terms({1, 1, 4, 4, 5});
   log.compact({5});
   EXPECT_TRUE(log.empty());
   EXPECT_EQ(log.last(), (LogPosition{.term = {5}, .index = {5}}));

@@ -10,7 +10,7 @@ namespace proa {
 namespace {
 
 /// Returns at most three bytes per call, then an error or the end.
-struct SlowSource final : ByteSource {
+struct SlowBytes final : ByteSource {
   Result<std::size_t> read(std::span<std::byte> buffer) override {
     if (text.empty() && breaks) return fail(Errc::io_error, "the disk is gone");
     const std::size_t count = std::min({buffer.size(), text.size(), std::size_t{3}});
@@ -23,21 +23,21 @@ struct SlowSource final : ByteSource {
 };
 
 TEST(ReadAll, JoinsWhatASourceReturnsInPieces) {
-  SlowSource source;
+  SlowBytes source;
   const auto bytes = read_all(source, 10);
   ASSERT_TRUE(bytes) << to_string(bytes.error());
   EXPECT_EQ(text_of(*bytes), "ten bytes.");
 }
 
 TEST(ReadAll, RefusesOneByteMoreThanAllowed) {
-  SlowSource source;
+  SlowBytes source;
   const auto bytes = read_all(source, 9);
   ASSERT_FALSE(bytes);
   EXPECT_EQ(bytes.error().code, Errc::corrupt);
 }
 
 TEST(ReadAll, PassesOnTheErrorOfTheSource) {
-  SlowSource source;
+  SlowBytes source;
   source.breaks = true;
   const auto bytes = read_all(source, 10);
   ASSERT_FALSE(bytes);

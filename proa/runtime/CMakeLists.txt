@@ -7,6 +7,8 @@ else()
   set(openssl "")
 endif()
 
+set_source_files_properties(${tls} PROPERTIES UNITY_GROUP tls)  # tests/without replaces it
+
 proa_library(runtime
   LAYER   5
   DEPS    base model port store transport node

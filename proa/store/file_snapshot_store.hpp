@@ -16,7 +16,6 @@ struct FileSnapshotOptions {
   /// For tests: a small state gets a late check too, see FileSnapshotStore::kLateCheckBytesMin.
   bool checks_small_states_late = false;
 };
-};
 
 /// Snapshots in the directory layout of hashicorp/raft's FileSnapshotStore: either program reads
 /// the other's snapshots. The state is synced every kSyncBytes, so that a sync of the log does

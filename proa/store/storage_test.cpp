@@ -11,21 +11,21 @@ namespace {
 using testing::SimDisk;
 using testing::SimFileSystem;
 
-const std::string kDirectory = "/srv/data";
+const std::string kDataDirectory = "/srv/data";
 
-std::shared_ptr<SimDisk> new_disk(std::uint64_t seed = 1) {
+std::shared_ptr<SimDisk> storage_disk(std::uint64_t seed = 1) {
   return std::make_shared<SimDisk>(testing::SimDiskOptions{}, seed);
 }
 
 Result<Storage> open_on(const std::shared_ptr<SimDisk>& disk) {
-  return open_storage(std::make_shared<SimFileSystem>(disk), kDirectory,
+  return open_storage(std::make_shared<SimFileSystem>(disk), kDataDirectory,
                       {.log = {.segment_bytes = WalOptions::kSegmentBytesMin}});
 }
 
 void put(const std::shared_ptr<SimDisk>& disk, const std::string& name, std::string_view content) {
   SimFileSystem files(disk);
-  ASSERT_TRUE(files.create_directories(kDirectory));
-  auto file = files.open(kDirectory + "/" + name, OpenMode::create);
+  ASSERT_TRUE(files.create_directories(kDataDirectory));
+  auto file = files.open(kDataDirectory + "/" + name, OpenMode::create);
   ASSERT_TRUE(file);
   ASSERT_TRUE((*file)->truncate(0));
   ASSERT_TRUE((*file)->write_at(0, view_of(content)));
@@ -35,13 +35,13 @@ void put(const std::shared_ptr<SimDisk>& disk, const std::string& name, std::str
 std::string content_of(const std::shared_ptr<SimDisk>& disk) {
   SimFileSystem files(disk);
   std::string found;
-  const auto entries = files.list(kDirectory);
+  const auto entries = files.list(kDataDirectory);
   if (!entries) return "(missing)";
   for (const DirectoryEntry& entry : *entries) {
     found += entry.name + " ";
     if (entry.is_directory) continue;
     found += std::to_string(
-        files.open(kDirectory + "/" + entry.name, OpenMode::read).value()->size().value());
+        files.open(kDataDirectory + "/" + entry.name, OpenMode::read).value()->size().value());
   }
   return found;
 }
@@ -52,7 +52,7 @@ EntryView one_entry(LogIndex index = {1}) {
 }
 
 TEST(Storage, KeepsAllStoresThroughAPowerCut) {
-  const auto disk = new_disk();
+  const auto disk = storage_disk();
   {
     auto storage = open_on(disk);
     ASSERT_TRUE(storage);
@@ -73,9 +73,9 @@ TEST(Storage, KeepsAllStoresThroughAPowerCut) {
 
 // A crash left an incomplete batch, which open() would cut off.
 TEST(Storage, IsInspectedWithoutAChange) {
-  const auto disk = new_disk();
+  const auto disk = storage_disk();
   const auto files = std::make_shared<SimFileSystem>(disk);
-  EXPECT_EQ(inspect_storage(files, kDirectory).value().last, LogPosition{});
+  EXPECT_EQ(inspect_storage(files, kDataDirectory).value().last, LogPosition{});
   EXPECT_EQ(content_of(disk), "(missing)");
   std::string segment;
   {
@@ -83,11 +83,11 @@ TEST(Storage, IsInspectedWithoutAChange) {
     ASSERT_TRUE(storage);
     ASSERT_TRUE(storage->logs->open());
     ASSERT_TRUE(storage->logs->write({.entries = one_entry()}));
-    EXPECT_EQ(inspect_storage(files, kDirectory).error().code, Errc::busy);
-    const auto entries = files->list(kDirectory + "/log");
+    EXPECT_EQ(inspect_storage(files, kDataDirectory).error().code, Errc::busy);
+    const auto entries = files->list(kDataDirectory + "/log");
     ASSERT_TRUE(entries);
     for (const DirectoryEntry& entry : *entries)
-      if (entry.name.ends_with(".wal")) segment = kDirectory + "/log/" + entry.name;
+      if (entry.name.ends_with(".wal")) segment = kDataDirectory + "/log/" + entry.name;
   }
   const auto bytes_of_segment = [&] {
     const auto file = files->open(segment, OpenMode::read).value();
@@ -100,7 +100,7 @@ TEST(Storage, IsInspectedWithoutAChange) {
   ASSERT_TRUE((*files->open(segment, OpenMode::write))->write_at(end, view_of("torn")));
   const std::string before = content_of(disk) + bytes_of_segment();
 
-  const auto stored = inspect_storage(files, kDirectory);
+  const auto stored = inspect_storage(files, kDataDirectory);
   ASSERT_TRUE(stored) << to_string(stored.error());
   EXPECT_EQ(stored->last, (LogPosition{.term = {1}, .index = {1}}));
   EXPECT_EQ(content_of(disk) + bytes_of_segment(), before);
@@ -109,7 +109,7 @@ TEST(Storage, IsInspectedWithoutAChange) {
 
 // A crash came after a leader's snapshot was durable and before the log began again after it.
 TEST(Storage, IsInspectedWithoutALogThatASnapshotHasReplaced) {
-  const auto disk = new_disk();
+  const auto disk = storage_disk();
   const LogPosition received{.term = {2}, .index = {1}};
   {
     auto storage = open_on(disk);
@@ -120,13 +120,13 @@ TEST(Storage, IsInspectedWithoutALogThatASnapshotHasReplaced) {
     ASSERT_TRUE(storage->logs->write({.entries = one_entry({2})}));
     ASSERT_TRUE(storage->snapshots->create({.last = received}).value()->close());
   }
-  const auto stored = inspect_storage(std::make_shared<SimFileSystem>(disk), kDirectory);
+  const auto stored = inspect_storage(std::make_shared<SimFileSystem>(disk), kDataDirectory);
   ASSERT_TRUE(stored) << to_string(stored.error());
   EXPECT_EQ(stored->last, received);
 }
 
 TEST(Storage, StaysLockedWhileAnyStoreExists) {
-  const auto disk = new_disk();
+  const auto disk = storage_disk();
   std::shared_ptr<LogStore> logs;
   {
     auto storage = open_on(disk);
@@ -145,7 +145,7 @@ TEST(Storage, StaysLockedWhileAnyStoreExists) {
 
 TEST(Storage, RefusesADirectoryWithOtherFilesWithoutAChange) {
   for (const std::string name : {"photo.jpg", "raft.db", "stable"}) {
-    const auto disk = new_disk();
+    const auto disk = storage_disk();
     put(disk, name, "precious");
     const std::string before = content_of(disk);
     const auto opened = open_on(disk);
@@ -165,7 +165,7 @@ TEST(Storage, RefusesANewerFormatAndADamagedMarker) {
       {"proa data directory, format x\n", Errc::corrupt},
       {"", Errc::corrupt}};
   for (const auto& [text, code] : cases) {
-    const auto disk = new_disk();
+    const auto disk = storage_disk();
     put(disk, "proa-format", text);
     const std::string before = content_of(disk);
     const auto opened = open_on(disk);
@@ -179,11 +179,11 @@ TEST(Storage, RefusesANewerFormatAndADamagedMarker) {
 TEST(Storage, StartsAfterAPowerCutDuringTheFirstStart) {
   for (std::uint64_t crash_at = 1; crash_at < 40; ++crash_at) {
     for (std::uint64_t seed = 0; seed < 10; ++seed) {
-      const auto disk = new_disk(seed);
+      const auto disk = storage_disk(seed);
       {
         const auto files = std::make_shared<SimFileSystem>(disk);
         files->crash_after(crash_at);
-        auto storage = open_storage(files, kDirectory,
+        auto storage = open_storage(files, kDataDirectory,
                                     {.log = {.segment_bytes = WalOptions::kSegmentBytesMin}});
         if (storage && storage->stable->open()) (void)storage->logs->open();
       }

@@ -20,7 +20,7 @@ std::uint64_t hash_of(const std::string& state) {
   return hash;
 }
 
-std::string name_of(std::size_t server) { return "s" + std::to_string(server + 1); }
+std::string replica_name(std::size_t server) { return "s" + std::to_string(server + 1); }
 
 }  // namespace
 
@@ -50,7 +50,7 @@ void Replicas::compare(std::size_t server, LogIndex after, Fsm& fsm, const std::
   if (nothing_to_compare_) return;
   std::optional<std::string> state = state_of(fsm);
   if (!state) return;
-  const std::string who = name_of(server) + ", which " + how;
+  const std::string who = replica_name(server) + ", which " + how;
   if (known_.contains(after)) {
     check(after, *state, who, agreed_[server]);
   } else {
@@ -80,13 +80,13 @@ void Replicas::compare_snapshot(std::size_t server, LogIndex after, ByteView sna
   const std::shared_ptr<Fsm> fresh = workload_.make_fsm();
   const auto restored = restore_from(*fresh, snapshot, after);
   if (!restored) {
-    return violated_("snapshots: one of " + name_of(server) + ", with " +
+    return violated_("snapshots: one of " + replica_name(server) + ", with " +
                      std::to_string(snapshot.size()) +
                      " bytes, cannot be restored: " + to_string(restored.error()));
   }
   const std::optional<std::string> state = state_of(*fresh);
   if (!state || !known_.contains(after)) return;
-  check(after, *state, "a new state machine, which restored a snapshot of " + name_of(server),
+  check(after, *state, "a new state machine, which restored a snapshot of " + replica_name(server),
         after);
   if (earliest_ && earliest_->after < after) {
     check_survives_damage(*fresh, *state, next(after));

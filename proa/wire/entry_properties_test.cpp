@@ -50,7 +50,7 @@ std::vector<NewEntry> random_entries(Random& random) {
   return entries;
 }
 
-std::string encoded(const EntryBlock& block) {
+std::string encoded_text(const EntryBlock& block) {
   std::string all;
   for (const Entry& entry : block.entries) {
     all += text_of(entry.head);
@@ -70,11 +70,11 @@ TEST(EntryProperties, EntriesSurviveEncoding) {
   for (int round = 0; round < 2000; ++round) {
     const std::vector<NewEntry> entries = random_entries(random);
     const auto block = encode_block(entries);
-    const std::string bytes = encoded(*block);
+    const std::string bytes = encoded_text(*block);
     const auto decoded = decode_block(SharedBytes::copy_of(bytes + "x"), entries.size());
     ASSERT_TRUE(decoded && decoded->has_value()) << round;
     ASSERT_EQ((*decoded)->bytes, bytes.size());
-    ASSERT_EQ(encoded(*(*decoded)->block), bytes);
+    ASSERT_EQ(encoded_text(*(*decoded)->block), bytes);
     for (std::size_t i = 0; i < entries.size(); ++i) {
       const Entry& entry = block->entries[i];
       ASSERT_TRUE(same(entry, (*decoded)->block->entries[i])) << round;
@@ -94,7 +94,7 @@ TEST(EntryProperties, EveryTruncatedEntryIsIncomplete) {
   Random random{2};
   for (int round = 0; round < 200; ++round) {
     const std::vector<NewEntry> entries = random_entries(random);
-    const SharedBytes bytes = SharedBytes::take(encoded(*encode_block(entries)));
+    const SharedBytes bytes = SharedBytes::take(encoded_text(*encode_block(entries)));
     const std::size_t step = bytes.size() / 200 + 1;
     for (std::size_t size = 0; size < bytes.size(); size += step) {
       const auto cut = decode_block(bytes.slice(0, size), entries.size());
@@ -132,7 +132,7 @@ TEST(EntryProperties, TheFastAndTheGeneralDecoderAgree) {
   int unfinished = 0;
   for (int round = 0; round < 20000; ++round) {
     const std::vector<NewEntry> entries = random_entries(random);
-    std::string bytes = encoded(*encode_block({entries.data(), 1}));
+    std::string bytes = encoded_text(*encode_block({entries.data(), 1}));
     damage(random, bytes);
     if (bytes[0] != '\x86') continue;
     const auto quick = decode_block(SharedBytes::copy_of(bytes), 1);

@@ -10,7 +10,7 @@ namespace {
 
 const Sender kLeader{.id = {"n1"}, .address = {"10.0.0.1:7000"}};
 
-std::string text(const EncodedMessage& message) {
+std::string checked_text(const EncodedMessage& message) {
   std::string all;
   for (const ByteView piece : message.pieces)
     all += text_of(piece);
@@ -50,7 +50,7 @@ std::vector<Request> requests() {
 TEST(RequestDecoder, ReadsBackWhatWasEncoded) {
   std::string stream;
   for (const Request& request : requests())
-    stream += text(encode(request));
+    stream += checked_text(encode(request));
   RequestDecoder decoder;
   SharedBytes unread = SharedBytes::take(stream);
   for (const Request& request : requests()) {
@@ -68,7 +68,7 @@ TEST(RequestDecoder, ReadsBackWhatWasEncoded) {
 // Each time at another address.
 TEST(RequestDecoder, ReadsRequestsThatArriveByteByByte) {
   for (const Request& request : requests()) {
-    const std::string bytes = text(encode(request));
+    const std::string bytes = checked_text(encode(request));
     RequestDecoder decoder;
     for (std::size_t size = 0; size < bytes.size(); ++size) {
       const auto unfinished = decoder.next(SharedBytes::copy_of(bytes.substr(0, size)));
@@ -83,12 +83,12 @@ TEST(RequestDecoder, ReadsRequestsThatArriveByteByByte) {
   }
 }
 
-SharedBytes from_hex(std::string_view hex) { return SharedBytes::take(bytes_from_hex(hex)); }
+SharedBytes hex_bytes(std::string_view hex) { return SharedBytes::take(bytes_from_hex(hex)); }
 
 TEST(RequestDecoder, RefusesAnUnknownRequest) {
   for (const char* type : {"05", "80", "f0", "ff"}) {
     RequestDecoder decoder;
-    const auto decoded = decoder.next(from_hex(type));
+    const auto decoded = decoder.next(hex_bytes(type));
     ASSERT_FALSE(decoded) << type;
     EXPECT_EQ(decoded.error().code, Errc::protocol_error);
     EXPECT_NE(decoded.error().detail.find("unknown rpc type"), std::string::npos);
@@ -99,7 +99,7 @@ TEST(RequestDecoder, RefusesAnUnknownRequest) {
 TEST(RequestDecoder, LeavesTheStateOfASnapshot) {
   InstallSnapshotRequest request{.term = Term{5}, .leader = kLeader};
   request.snapshot.size = 200;
-  const std::string bytes = text(encode(request));
+  const std::string bytes = checked_text(encode(request));
   RequestDecoder decoder;
   const auto arrived = decoder.next(SharedBytes::copy_of(bytes + std::string(200, 'z')));
   ASSERT_TRUE(arrived && arrived->has_value());
@@ -112,15 +112,15 @@ TEST(RequestDecoder, LeavesTheStateOfASnapshot) {
 // To go on with the next request, the decoder needs the size of the state.
 TEST(RequestDecoder, ReturnsTheSizeOfTheStateOfARefusedSnapshot) {
   RequestDecoder decoder;
-  const auto arrived = decoder.next(from_hex("02 81 a453697a65 cd0100"));
+  const auto arrived = decoder.next(hex_bytes("02 81 a453697a65 cd0100"));
   ASSERT_TRUE(arrived && arrived->has_value());
   EXPECT_EQ((*arrived)->message.error().code, Errc::unsupported_protocol);
   EXPECT_EQ((*arrived)->body_bytes, 256U);
-  EXPECT_FALSE(decoder.next(from_hex("02 81 a453697a65 ff"))) << "a size below zero";
+  EXPECT_FALSE(decoder.next(hex_bytes("02 81 a453697a65 ff"))) << "a size below zero";
 }
 
 TEST(RequestDecoder, DoesNotCopyEntries) {
-  const SharedBytes bytes = SharedBytes::copy_of(text(encode(append_request(2, 10))));
+  const SharedBytes bytes = SharedBytes::copy_of(checked_text(encode(append_request(2, 10))));
   RequestDecoder decoder;
   const auto arrived = decoder.next(bytes);
   ASSERT_TRUE(arrived && arrived->has_value());
@@ -133,7 +133,7 @@ TEST(RequestDecoder, DoesNotCopyEntries) {
 
 // The log cache counts the owners of each block.
 TEST(RequestDecoder, GivesABlockOnlyTheBytesOfItsOwnRequest) {
-  const std::string one = text(encode(append_request(2, 10)));
+  const std::string one = checked_text(encode(append_request(2, 10)));
   RequestDecoder decoder;
   const auto arrived = decoder.next(SharedBytes::copy_of(one + one + one));
   ASSERT_TRUE(arrived && arrived->has_value());
@@ -150,13 +150,14 @@ TEST(RequestDecoder, RefusesALargeRequestAndNamesTheSettingToRaise) {
         "00 81 a14e db7fffffff 61",                               // an unknown field
         "01 81 a441646472 db7fffffff 61"}) {
     RequestDecoder decoder{{.bytes = std::size_t{1} << 30}};
-    const auto decoded = decoder.next(from_hex(announced));
+    const auto decoded = decoder.next(hex_bytes(announced));
     ASSERT_FALSE(decoded) << announced;
     EXPECT_NE(decoded.error().detail.find("1073741824"), std::string::npos);
     EXPECT_NE(decoded.error().detail.find("request_bytes_max"), std::string::npos);
   }
   RequestDecoder small{{.bytes = 100, .setting = "some_setting"}};
-  const auto decoded = small.next(SharedBytes::copy_of(text(encode(append_request(3, 50)))));
+  const auto decoded =
+      small.next(SharedBytes::copy_of(checked_text(encode(append_request(3, 50)))));
   ASSERT_FALSE(decoded);
   EXPECT_NE(decoded.error().detail.find("some_setting"), std::string::npos);
 }
@@ -164,7 +165,7 @@ TEST(RequestDecoder, RefusesALargeRequestAndNamesTheSettingToRaise) {
 // The count must not decide how much memory is allocated.
 TEST(RequestDecoder, AllocatesNoMemoryForAnnouncedEntries) {
   RequestDecoder decoder;
-  const auto decoded = decoder.next(from_hex("00 81 a7456e7472696573 ddffffffff 80"));
+  const auto decoded = decoder.next(hex_bytes("00 81 a7456e7472696573 ddffffffff 80"));
   ASSERT_TRUE(decoded) << to_string(decoded.error());
   EXPECT_FALSE(decoded->has_value());
 }
@@ -192,7 +193,7 @@ TEST(RequestDecoder, ReadsEachByteOnce) {
 TEST(ReplyDecoder, ReadsRepliesThatArriveByteByByte) {
   const Reply reply = AppendEntriesReply{
       .term = Term{5}, .last_log = LogIndex{300}, .header = {.server = kLeader.id}};
-  const std::string bytes = text(encode_reply(RpcKind::append_entries, reply, kLeader));
+  const std::string bytes = checked_text(encode_reply(RpcKind::append_entries, reply, kLeader));
   ReplyDecoder decoder;
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     const auto part =
@@ -210,7 +211,7 @@ TEST(ReplyDecoder, RefusesMalformedReplies) {
   for (const char* wrong :
        {"05", "81", "a0 05", "a0 a0", "a0 81 a454 65726d ff", "c1", "db7fffffff"}) {
     ReplyDecoder decoder;
-    const auto decoded = decoder.next(RpcKind::append_entries, from_hex(wrong));
+    const auto decoded = decoder.next(RpcKind::append_entries, hex_bytes(wrong));
     ASSERT_FALSE(decoded) << wrong;
     EXPECT_EQ(decoded.error().code, Errc::protocol_error);
   }

@@ -139,7 +139,7 @@ void add(ShortenedEntries& to, ByteView bytes) {
   to.pieces.back() = {to.pieces.back().data(), to.pieces.back().size() + bytes.size()};
 }
 
-Failure undecodable(const std::string& why) {
+Failure undecodable_entry(const std::string& why) {
   return fail(Errc::protocol_error, "an entry cannot be decoded: " + why);
 }
 
@@ -286,10 +286,10 @@ template <class Visitor>
     in.advance(from.offset);
     whole.clear();
     if (!read_entry(in, whole))
-      return undecodable(in.incomplete() ? "it is incomplete" : in.error());
+      return undecodable_entry(in.incomplete() ? "it is incomplete" : in.error());
     if (whole.front().index != from.index) {
-      return undecodable("it has index " + to_string(whole.front().index) + " instead of " +
-                         to_string(from.index));
+      return undecodable_entry("it has index " + to_string(whole.front().index) + " instead of " +
+                               to_string(from.index));
     }
     if (!visitor.on_whole(whole.front().head)) break;
     from.offset = in.position();
@@ -317,7 +317,7 @@ Result<EntryView> ShortenedReader::read(IndexRange range, std::size_t bytes_max)
   }
   BlockFiller filler{*block, buffer.get()};
   PROA_TRY(const Place filled, walk(begin, place_.index, filler));
-  if (filled.index != place_.index) return undecodable("it does not fit its pattern");
+  if (filled.index != place_.index) return undecodable_entry("it does not fit its pattern");
   return EntryView{std::move(block)};
 }
 

@@ -140,7 +140,7 @@ TEST(ShortEntries, RefusesAnIncompleteEntry) {
 }
 
 /// Mostly alike, in several blocks.
-EntryView random_entries(Random& random) {
+EntryView random_alike_entries(Random& random) {
   static constexpr std::size_t kSizes[] = {0, 1, 31, 32, 255, 256, 2047, 2048, 65535, 65536};
   NewEntry entry{.index = {(random.next() >> random.between(1, 63)) + 1}, .appended_at = kTime};
   EntryView entries;
@@ -165,7 +165,7 @@ EntryView random_entries(Random& random) {
 TEST(ShortEntries, RandomEntriesComeBackByteForByte) {
   Random random{1};
   for (int round = 0; round < 1000; ++round) {
-    const EntryView entries = random_entries(random);
+    const EntryView entries = random_alike_entries(random);
     ASSERT_EQ(expanded(in_log(entries), entries.first_index()), on_wire(entries)) << round;
   }
 }
@@ -173,7 +173,7 @@ TEST(ShortEntries, RandomEntriesComeBackByteForByte) {
 TEST(ShortenedReader, RandomPartsAreThoseOfTheEntries) {
   Random random{2};
   for (int round = 0; round < 300; ++round) {
-    const EntryView entries = random_entries(random);
+    const EntryView entries = random_alike_entries(random);
     ShortenedReader reader{SharedBytes::take(in_log(entries)), entries.first_index()};
     IndexRange range{entries.first_index(), entries.last_index()};
     for (int reads = 0; reads < 10; ++reads) {
@@ -212,7 +212,7 @@ TEST(ShortenedReader, ReturnsNothingBeyondTheLastEntry) {
 TEST(ShortenedReader, ReadsAnyMixOfShortenedAndWholeBatches) {
   Random random{3};
   for (int round = 0; round < 300; ++round) {
-    const EntryView entries = random_entries(random);
+    const EntryView entries = random_alike_entries(random);
     const IndexRange all{entries.first_index(), entries.last_index()};
     std::string stored;
     for (LogIndex first = all.first; first <= all.last;) {

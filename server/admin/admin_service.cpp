@@ -10,8 +10,6 @@
 namespace proa::server {
 namespace {
 
-std::uint8_t number_of(CallKind kind) { return static_cast<std::uint8_t>(kind); }
-
 /// A joining server repeats its call every few seconds, so the oldest of so many has timed out.
 constexpr std::size_t kCallsPerVoteMax = 64;
 

@@ -28,4 +28,6 @@ enum class CallKind : std::uint8_t {
   restore_and_reset_time = 14,
 };
 
+constexpr std::uint8_t number_of(CallKind kind) { return static_cast<std::uint8_t>(kind); }
+
 }  // namespace proa::server

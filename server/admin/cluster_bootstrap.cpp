@@ -10,8 +10,6 @@
 namespace proa::server {
 namespace {
 
-std::uint8_t number_of(CallKind kind) { return static_cast<std::uint8_t>(kind); }
-
 SharedBytes body_of(const Configuration& configuration) {
   CallWriter writer;
   encode(configuration, writer);

@@ -6,7 +6,7 @@
 namespace proa::server {
 namespace {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 const Server kSelf{.id = {"n1#1"}, .address = {"h1:1"}};
 const Server kOther{.id = {"n2#2"}, .address = {"h2:1"}};

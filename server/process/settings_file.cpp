@@ -13,7 +13,9 @@
 namespace proa::server {
 namespace {
 
-Failure invalid(std::string detail) { return refused(Errc::invalid_config, std::move(detail)); }
+Failure invalid_file(std::string detail) {
+  return refused(Errc::invalid_config, std::move(detail));
+}
 
 /// The value as it is written for a flag. std::nullopt: a table, a date or a fraction.
 std::optional<std::string> text_of_value(const toml::node& node) {
@@ -45,11 +47,12 @@ Result<std::string> text_of_setting(const std::string& name, const toml::node& n
   const bool known = std::ranges::any_of(
       all_settings(), [&](const Setting& setting) { return setting.key == name; });
   if (!known && node.is_table()) {
-    return invalid(where + " is a table; write the settings without [" + name + "] above them");
+    return invalid_file(where + " is a table; write the settings without [" + name +
+                        "] above them");
   }
-  if (!known) return invalid(where + " is not a setting; " + advice_for_unknown(name));
+  if (!known) return invalid_file(where + " is not a setting; " + advice_for_unknown(name));
   std::optional<std::string> text = text_of_value(node);
-  if (!text) return invalid(where + " must be a string, a whole number or a list of strings");
+  if (!text) return invalid_file(where + " must be a string, a whole number or a list of strings");
   return *std::move(text);
 }
 
@@ -86,12 +89,12 @@ bool is_utf16(std::string_view text) {
 
 Result<Values> read_settings_file(const std::string& path) {
   PROA_TRY(const std::string text, read_text(path));
-  if (is_utf16(text)) return invalid(path + " is in UTF-16; save it as UTF-8");
+  if (is_utf16(text)) return invalid_file(path + " is in UTF-16; save it as UTF-8");
   try {
     return values_in(toml::parse(text, path), path);
   } catch (const toml::parse_error& error) {
-    return invalid(path + ":" + std::to_string(error.source().begin.line) + ": " +
-                   std::string{error.description()});
+    return invalid_file(path + ":" + std::to_string(error.source().begin.line) + ": " +
+                        std::string{error.description()});
   }
 }
 

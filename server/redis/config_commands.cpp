@@ -14,7 +14,7 @@ namespace {
 
 using Settings = std::map<std::string, std::string>;
 
-constexpr std::size_t kPatternBytesMax = 64;
+constexpr std::size_t kConfigPatternBytesMax = 64;
 /// For all patterns of a CONFIG GET, which runs on the loop; see kv::matches().
 constexpr std::size_t kMatchStepsMax = std::size_t{1} << 24;
 
@@ -55,7 +55,7 @@ void run_config_get(Session& session, Arguments arguments) {
   Settings found;
   std::size_t steps_left = kMatchStepsMax;
   for (const SharedBytes& argument : arguments.subspan(2)) {
-    if (argument.size() > kPatternBytesMax) continue;
+    if (argument.size() > kConfigPatternBytesMax) continue;
     const std::string pattern = to_lower(text_of(argument));
     for (auto next = others.begin(); next != others.end();) {
       const auto setting = next++;

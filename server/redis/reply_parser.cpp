@@ -9,7 +9,7 @@ constexpr int kDepthMax = 8;
 constexpr std::int64_t kBytesMax = std::int64_t{512} << 20;
 constexpr std::int64_t kElementsMax = std::int64_t{1} << 20;
 
-Failure malformed(const std::string& what) {
+Failure invalid_reply(const std::string& what) {
   return fail(Errc::protocol_error, "the server sent an invalid reply: " + what);
 }
 
@@ -19,10 +19,10 @@ class Parser {
 
   /// std::nullopt: more bytes are needed.
   Result<std::optional<ClientReply>> value(int depth) {
-    if (depth > kDepthMax) return malformed("it nests too deep");
+    if (depth > kDepthMax) return invalid_reply("it nests too deep");
     const auto head = line();
     if (!head) return std::nullopt;
-    if (head->empty()) return malformed("an empty line");
+    if (head->empty()) return invalid_reply("an empty line");
     const std::string_view text = head->substr(1);
     switch (head->front()) {
       case '+':
@@ -44,7 +44,7 @@ class Parser {
       case '%':
         return elements(ReplyType::map, text, 2, depth);
       default:
-        return malformed(std::string{"it begins with '"} + head->front() + "'");
+        return invalid_reply(std::string{"it begins with '"} + head->front() + "'");
     }
   }
 
@@ -65,12 +65,12 @@ class Parser {
 
   Result<std::optional<ClientReply>> string(ReplyType type, std::string_view length) {
     const auto bytes = kv::parse_integer(length);
-    if (!bytes || *bytes < -1 || *bytes > kBytesMax) return malformed("a wrong length");
+    if (!bytes || *bytes < -1 || *bytes > kBytesMax) return invalid_reply("a wrong length");
     if (*bytes == -1) return made(ReplyType::nil, {});
     const auto size = static_cast<std::size_t>(*bytes);
     if (received_.size() - at_ < size + 2) return std::nullopt;
     const std::string_view text = received_.substr(at_, size);
-    if (received_.substr(at_ + size, 2) != "\r\n") return malformed("a string without its end");
+    if (received_.substr(at_ + size, 2) != "\r\n") return invalid_reply("a string without its end");
     at_ += size + 2;
     return made(type, text);
   }
@@ -78,7 +78,7 @@ class Parser {
   Result<std::optional<ClientReply>> elements(ReplyType type, std::string_view length,
                                               std::int64_t each, int depth) {
     const auto count = kv::parse_integer(length);
-    if (!count || *count < -1 || *count > kElementsMax) return malformed("a wrong count");
+    if (!count || *count < -1 || *count > kElementsMax) return invalid_reply("a wrong count");
     if (*count == -1) return made(ReplyType::nil, {});
     ClientReply reply{.type = type};
     for (std::int64_t i = 0; i < *count * each; ++i) {

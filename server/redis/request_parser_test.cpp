@@ -11,8 +11,8 @@
 namespace proa::resp {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 using Words = std::vector<std::string>;
 
 Words words_of(const Request& request) {

@@ -164,8 +164,7 @@ class EmbeddedBuilds(Case):
         """In a project that is C++20."""
         for way in ("subdirectory", "fetched"):  # in one folder, so that Proa is compiled once
             self.build("subdirectory", f"-DPROA_FROM={way}", "-DCMAKE_CXX_COMPILER=g++",
-                       "-DCMAKE_CXX_STANDARD=20", "-DCMAKE_CXX_FLAGS=-DBOOST_ASIO_NO_DEPRECATED",
-                       "-DPROA_PRECOMPILE=ON")
+                       "-DCMAKE_CXX_STANDARD=20", "-DCMAKE_CXX_FLAGS=-DBOOST_ASIO_NO_DEPRECATED")
 
     def test_libcxx(self) -> None:
         """Without TLS."""

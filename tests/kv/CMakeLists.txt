@@ -1,16 +1,6 @@
-proa_test(kv_threads
-  LAYER   11
-  DEPS    kv
-  SOURCES store_threads_test.cpp)
-
-# Skipped where `long double` is not that of x86.
-proa_test(kv_long_double
-  LAYER   11
-  DEPS    kv
-  SOURCES long_double_test.cpp)
-
-# Skipped where redis-server is not installed.
-proa_test(kv_redis
+# The key-value store with threads, and beside `long double` of x86 and redis-server where these exist.
+proa_test(kv_outside
   LAYER   11
   DEPS    kv server_redis
-  SOURCES random_requests.cpp redis_comparison_test.cpp reference_server.cpp)
+  SOURCES long_double_test.cpp random_requests.cpp redis_comparison_test.cpp reference_server.cpp
+          store_threads_test.cpp)

@@ -8,8 +8,6 @@ proa_executable(hiredis_client
   LAYER   11
   SOURCES hiredis_client.cpp
   LINK    PkgConfig::hiredis)
-# The flags of hiredis change the system headers, which the precompiled header has without them.
-set_target_properties(hiredis_client PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 
 # These tests talk to the servers with redis-py.
 set(python ${PROJECT_SOURCE_DIR}/tools/python_tool -r ${CMAKE_CURRENT_SOURCE_DIR}/requirements.txt python)
@@ -28,22 +26,17 @@ add_test(NAME redis.server_replies
 set_tests_properties(redis.server_replies PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
 
 # Servers in the simulator, from Redis clients down to the disks.
-proa_test(redis_sim
-  LAYER   11
-  DEPS    testing server_redis server_replica kv
-  SOURCES cluster_sim_test.cpp expiry_sim_test.cpp sim_client.cpp sim_service.cpp)
-
-proa_test(redis_expiring_key
-  LAYER   11
-  DEPS    testing
-  SOURCES expiring_key_model.cpp expiring_key_model_test.cpp wall_clocks.cpp)
-
-proa_executable(redis_campaign
+proa_library(redis_sim
   LAYER   11
   DEPS    testing server_redis server_replica kv
   SOURCES campaign_faults.cpp campaign_machines.cpp campaign_restores.cpp client_history.cpp
-          expiring_key_model.cpp redis_campaign.cpp redis_campaign_main.cpp requests.cpp
-          sim_client.cpp sim_service.cpp wall_clocks.cpp)
+          expiring_key_model.cpp redis_campaign.cpp requests.cpp sim_client.cpp sim_service.cpp wall_clocks.cpp
+  TESTS   cluster_sim_test.cpp expiring_key_model_test.cpp expiry_sim_test.cpp)
+
+proa_executable(redis_campaign
+  LAYER   11
+  SOURCES redis_campaign_main.cpp
+  LINK    proa::redis_sim)
 if(PROA_SANITIZE)
   set(seeds 5)
 else()

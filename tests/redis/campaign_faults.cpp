@@ -12,7 +12,7 @@ constexpr Duration kFaultEvery = 1500ms;
 constexpr Duration kLongCutMin = 5s;  ///< longer than a request waits for a leader
 constexpr Duration kClockStepEvery = 10s;
 constexpr Duration kClockAheadMax = 3s;  ///< of simulated time, or behind it
-constexpr std::uint32_t kTag = 0x7000001;
+constexpr std::uint32_t kFaultTag = 0x7000001;
 
 std::vector<Duration> clocks_of(const testing::SimClusterOptions& options) {
   std::vector<Duration> ahead;
@@ -42,7 +42,7 @@ void CampaignFaults::start() {
 }
 
 void CampaignFaults::inject_later() {
-  cluster_.scheduler().after(draw_time(random_, 2 * kFaultEvery), kTag, [this] {
+  cluster_.scheduler().after(draw_time(random_, 2 * kFaultEvery), kFaultTag, [this] {
     if (is_stopped_) return;
     inject();
     inject_later();
@@ -101,7 +101,7 @@ void CampaignFaults::change_vote(std::size_t server) {
 void CampaignFaults::crash(const Group& victims) {
   for (const std::size_t victim : victims) {
     cluster_.crash(victim, random_.percent(50) ? Crash::power : Crash::process);
-    cluster_.scheduler().after(draw_time(random_, 2s), kTag,
+    cluster_.scheduler().after(draw_time(random_, 2s), kFaultTag,
                                [this, victim] { cluster_.start(victim); });
   }
 }
@@ -130,13 +130,13 @@ void CampaignFaults::cut_off(const Group& victims) {
   const Duration least = random_.percent(15) ? kLongCutMin : Duration{};
   const Duration lasts = least + draw_time(random_, 3s);
   if (lasts >= kLongCutMin) cut_until_ = std::max(cut_until_, now() + lasts);
-  cluster_.scheduler().after(lasts, kTag, [this] {
+  cluster_.scheduler().after(lasts, kFaultTag, [this] {
     if (cut_until_ <= now()) cluster_.heal_links();
   });
 }
 
 void CampaignFaults::set_clock_later() {
-  cluster_.scheduler().after(draw_time(random_, 2 * kClockStepEvery), kTag, [this] {
+  cluster_.scheduler().after(draw_time(random_, 2 * kClockStepEvery), kFaultTag, [this] {
     if (is_stopped_) return;
     const std::size_t server = random_.below(cluster_.size());
     cluster_.step_wall_clock(server, clocks_.set(server, draw_clock(random_), now()));

@@ -12,8 +12,8 @@ namespace {
 using namespace std::chrono_literals;
 using testing::DiskFault;
 
-constexpr std::uint32_t kTag = 0x7000003;
-constexpr Duration kFaultEvery = 1s;
+constexpr std::uint32_t kMachineTag = 0x7000003;
+constexpr Duration kMachineFaultEvery = 1s;
 constexpr Duration kLastsMax = 3s;
 constexpr Duration kDownMax = 1s;
 constexpr Duration kExitMax = 5ms;      ///< from the end of Raft to that of the process
@@ -72,7 +72,7 @@ bool CampaignMachines::has_closed(std::size_t server, std::uint64_t process) con
 }
 
 void CampaignMachines::inject_later() {
-  cluster_.scheduler().after(draw_time(random_, 2 * kFaultEvery), kTag, [this] {
+  cluster_.scheduler().after(draw_time(random_, 2 * kMachineFaultEvery), kMachineTag, [this] {
     if (is_stopped_) return;
     const std::size_t drawn = random_.below(cluster_.size());
     const std::size_t server = random_.percent(50) ? cluster_.leader().value_or(drawn) : drawn;
@@ -98,7 +98,7 @@ void CampaignMachines::slow_down(std::size_t server) {
   } else {
     cluster_.disk(server).options().slow_factor = 1 + random_.below(kSlowerMax);
   }
-  cluster_.scheduler().after(lasts, kTag, [this, server, lane] {
+  cluster_.scheduler().after(lasts, kMachineTag, [this, server, lane] {
     cluster_.set_lane_slow(server, lane, {});
     cluster_.disk(server).options().slow_factor = 1;
   });
@@ -107,7 +107,7 @@ void CampaignMachines::slow_down(std::size_t server) {
 void CampaignMachines::fill_disk(std::size_t server) {
   testing::SimDisk& disk = cluster_.disk(server);
   disk.options().capacity_bytes = disk.bytes_used() + random_.below(kRoomLeftMax);
-  cluster_.scheduler().after(draw_time(random_, kLastsMax), kTag, [this, server] {
+  cluster_.scheduler().after(draw_time(random_, kLastsMax), kMachineTag, [this, server] {
     cluster_.disk(server).options().capacity_bytes = UINT64_MAX;
   });
 }
@@ -144,13 +144,13 @@ void CampaignMachines::restart(std::size_t server) {
 }
 
 void CampaignMachines::start_later(std::size_t server) {
-  cluster_.scheduler().after(draw_time(random_, kDownMax), kTag,
+  cluster_.scheduler().after(draw_time(random_, kDownMax), kMachineTag,
                              [this, server] { cluster_.start(server); });
 }
 
 void CampaignMachines::while_it_runs(std::size_t server, Duration after, Fn<void()> task) {
   cluster_.scheduler().after(
-      after, kTag,
+      after, kMachineTag,
       [this, server, process = cluster_.incarnation(server), task = std::move(task)]() mutable {
         if (cluster_.runs(server, process)) task();
       });

@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::uint32_t kTag = 0x7000002;
+constexpr std::uint32_t kRestoreTag = 0x7000002;
 constexpr Duration kRestoreEvery = 3s;
 constexpr Duration kInterruptionMax = 30ms;  ///< after the leader begins to store the backup
 constexpr std::uint64_t kIncrementsMax = 1'000'000;
@@ -50,7 +50,7 @@ void CampaignRestores::start() {
   cluster_.invariants().allow_lost_restores();
   cluster_.on_restore([this](std::size_t leader, LogIndex) {
     if (is_stopped_ || !random_.percent(25)) return true;
-    cluster_.scheduler().after(draw_time(random_, kInterruptionMax), kTag,
+    cluster_.scheduler().after(draw_time(random_, kInterruptionMax), kRestoreTag,
                                [this, leader] { faults_.hit(leader); });
     return true;
   });
@@ -58,7 +58,7 @@ void CampaignRestores::start() {
 }
 
 void CampaignRestores::restore_later() {
-  cluster_.scheduler().after(draw_time(random_, 2 * kRestoreEvery), kTag, [this] {
+  cluster_.scheduler().after(draw_time(random_, 2 * kRestoreEvery), kRestoreTag, [this] {
     if (is_stopped_) return;
     restore();
     restore_later();

@@ -18,22 +18,23 @@ using resp::ClientReply;
 using resp::ReplyType;
 using testing::SimCluster;
 
-const ClientReply kOk{.type = ReplyType::simple, .text = "OK"};
+const ClientReply kOkReply{.type = ReplyType::simple, .text = "OK"};
 
-testing::SimClusterOptions options(std::uint64_t seed, const std::vector<Duration>& clocks) {
-  testing::SimClusterOptions options{.seed = seed, .servers = 3, .wire = testing::Wire::bytes};
-  options.config.heartbeat_timeout = options.config.election_timeout = 200ms;
-  options.config.leader_lease_timeout = 100ms;
-  add_redis_service(options);
+testing::SimClusterOptions expiry_options(std::uint64_t seed, const std::vector<Duration>& clocks) {
+  testing::SimClusterOptions expiry_options{
+      .seed = seed, .servers = 3, .wire = testing::Wire::bytes};
+  expiry_options.config.heartbeat_timeout = expiry_options.config.election_timeout = 200ms;
+  expiry_options.config.leader_lease_timeout = 100ms;
+  add_redis_service(expiry_options);
   for (const Duration ahead : clocks)
-    options.clocks.push_back({.wall_ahead = ahead});
-  return options;
+    expiry_options.clocks.push_back({.wall_ahead = ahead});
+  return expiry_options;
 }
 
 class Servers {
  public:
   Servers(std::uint64_t seed, const std::vector<Duration>& clocks)
-      : cluster(options(seed, clocks)), client(new_client(seed)) {
+      : cluster(expiry_options(seed, clocks)), client(new_client(seed)) {
     cluster.bootstrap_and_start();
     while (!cluster.leader() && cluster.step()) {
     }
@@ -63,7 +64,7 @@ class Servers {
 TEST(ExpiringKeys, HaveTheTimeOfTheLeaderOnEveryServer) {
   Servers servers{3, {0s, 1h, -1h}};
   const std::size_t leader = servers.cluster.leader().value();
-  ASSERT_EQ(servers.ask(leader, {"SET", "k", "v", "PX", "10000"}), kOk);
+  ASSERT_EQ(servers.ask(leader, {"SET", "k", "v", "PX", "10000"}), kOkReply);
   const LogIndex last = servers.cluster.raft(leader)->status().last_log.index;
   for (std::size_t at = 0; at < 3; ++at) {
     EXPECT_EQ(servers.ask(at, {"GET", "k"})->text, "v");
@@ -84,7 +85,7 @@ TEST(ExpiringKeys, ExpireForATransactionOfGetsWhichNeedsAnEntryOnlyOnAFollower) 
     return servers.ask(at, {"EXEC"}).value().elements.at(0);
   };
   for (std::size_t at = 0; at < 3; ++at) {
-    ASSERT_EQ(servers.ask(leader, {"SET", "k", "v", "PX", "1000"}), kOk);
+    ASSERT_EQ(servers.ask(leader, {"SET", "k", "v", "PX", "1000"}), kOkReply);
     const std::uint64_t before = last();
     EXPECT_EQ(get(at).text, "v");
     EXPECT_EQ(last() - before, at == leader ? 0U : 1U);
@@ -96,12 +97,12 @@ TEST(ExpiringKeys, ExpireForATransactionOfGetsWhichNeedsAnEntryOnlyOnAFollower) 
 TEST(ExpiringKeys, AreRemovedFromEveryServerWithoutARead) {
   Servers servers{4, {0s, 3s, -3s}};
   for (std::size_t key = 0; key < 300; ++key) {
-    ASSERT_EQ(servers.ask(key % 3, {"SET", "k" + std::to_string(key), "v", "PX", "300"}), kOk);
+    ASSERT_EQ(servers.ask(key % 3, {"SET", "k" + std::to_string(key), "v", "PX", "300"}), kOkReply);
   }
   ASSERT_TRUE(servers.cluster.run_for(1s));
   for (std::size_t at = 0; at < 3; ++at)
     EXPECT_EQ(static_cast<const kv::Store&>(*servers.cluster.fsm(at)).key_count(), 0U);
-  EXPECT_EQ(servers.ask(0, {"SET", "k", "v", "EX", "100"}), kOk);
+  EXPECT_EQ(servers.ask(0, {"SET", "k", "v", "EX", "100"}), kOkReply);
   const LogIndex last = servers.cluster.raft(0)->status().last_log.index;
   ASSERT_TRUE(servers.cluster.run_for(1s));
   EXPECT_EQ(servers.cluster.raft(0)->status().last_log.index, last) << "nothing is due";
@@ -111,9 +112,9 @@ TEST(ExpiringKeys, AreRemovedAlsoIfOnlyTheTimeOfTheLogHasPassedTheirDeadline) {
   Servers servers{4, {0s, 0s, 0s}};
   const std::size_t leader = servers.cluster.leader().value();
   for (std::size_t key = 0; key < 300; ++key)
-    ASSERT_EQ(servers.ask(leader, {"SET", "k" + std::to_string(key), "v", "EX", "600"}), kOk);
+    ASSERT_EQ(servers.ask(leader, {"SET", "k" + std::to_string(key), "v", "EX", "600"}), kOkReply);
   servers.cluster.step_wall_clock(leader, 1h);
-  ASSERT_EQ(servers.ask(leader, {"SET", "stays", "v"}), kOk);
+  ASSERT_EQ(servers.ask(leader, {"SET", "stays", "v"}), kOkReply);
   servers.cluster.step_wall_clock(leader, -1h);
   const auto& store = static_cast<const kv::Store&>(*servers.cluster.fsm(leader));
   ASSERT_GT(store.key_count(), 1U);
@@ -148,7 +149,7 @@ TEST(ExpiringKeys, DoNotMakeAFollowerWaitForTheNextAppend) {
   Servers servers{7, {0s, 0s, 0s}};
   const std::size_t leader = servers.cluster.leader().value();
   for (int round = 0; round < 10; ++round) {
-    ASSERT_EQ(servers.ask(leader, {"SET", "k", "v", "PX", "5"}), kOk);
+    ASSERT_EQ(servers.ask(leader, {"SET", "k", "v", "PX", "5"}), kOkReply);
     ASSERT_TRUE(servers.cluster.run_for(6ms));
     const Instant asked = servers.cluster.scheduler().now();
     EXPECT_EQ(servers.ask((leader + 1) % 3, {"EXISTS", "k"})->text, "0");
@@ -169,8 +170,9 @@ TEST(ExpiringKeys, DoNotDelayAReadOfAllKeys) {
     const std::string& number = numbers.emplace_back(std::to_string(key + 1));
     sets.push_back({"SET", number, "v", "PX", number});
   }
-  servers.client->ask_all(servers.cluster.client_address(leader), sets, 20s,
-                          [](const std::optional<ClientReply>& reply) { EXPECT_EQ(reply, kOk); });
+  servers.client->ask_all(
+      servers.cluster.client_address(leader), sets, 20s,
+      [](const std::optional<ClientReply>& reply) { EXPECT_EQ(reply, kOkReply); });
   while (servers.client->busy() && servers.cluster.step()) {
   }
 
@@ -194,7 +196,7 @@ TEST(ExpiringKeys, DoNotDelayAReadOfAllKeys) {
 TEST(ExpiringKeys, KeepTheOrderOfReadsInAPipeline) {
   Servers servers{5, {0s, 0s, 0s}};
   const std::size_t leader = servers.cluster.leader().value();
-  ASSERT_EQ(servers.ask(leader, {"SET", "later", "0"}), kOk);
+  ASSERT_EQ(servers.ask(leader, {"SET", "later", "0"}), kOkReply);
   std::vector<std::unique_ptr<SimClient>> readers;
   int written = 0;
   std::size_t found = 0;
@@ -219,9 +221,10 @@ TEST(ExpiringKeys, KeepTheOrderOfReadsInAPipeline) {
   }
   while (written < 1000) {
     const std::string number = std::to_string(++written);
-    servers.client->ask_all(servers.cluster.client_address(leader),
-                            {{"SET", "later", number}, {"SET", "first", number, "PX", "1"}}, 20s,
-                            [](const std::optional<ClientReply>& reply) { EXPECT_EQ(reply, kOk); });
+    servers.client->ask_all(
+        servers.cluster.client_address(leader),
+        {{"SET", "later", number}, {"SET", "first", number, "PX", "1"}}, 20s,
+        [](const std::optional<ClientReply>& reply) { EXPECT_EQ(reply, kOkReply); });
     while (servers.client->busy() && servers.cluster.step()) {
     }
   }
@@ -280,7 +283,7 @@ TEST_P(ExpiringKeysOnOtherClocks, NoClientSeesAKeyAgainThatAnyClientSawExpired) 
   std::size_t expired = 0;
   for (int round = 0; round < 6; ++round) {
     const auto set = servers.ask(random.below(3), {"SET", "k", "v", "PX", "400"});
-    if (set != kOk) continue;
+    if (set != kOkReply) continue;
     sights.clear();
     const Instant began = servers.cluster.scheduler().now();
     ASSERT_TRUE(servers.cluster.run_for(300ms));

@@ -9,14 +9,15 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint32_t kRestarterTag = 0x11000000;
-constexpr std::array<std::uint64_t, 2> kWeights = {0, 1};
+constexpr std::array<std::uint64_t, 2> kRestartWeights = {0, 1};
 constexpr Duration kExit = 1ms;  ///< from the end of the shutdown to the end of the process
 
 }  // namespace
 
 Restarter::Restarter(testing::SimCluster& cluster, const testing::Clients& clients,
                      std::function<bool()> may_begin, testing::Choices choices)
-    : PeriodicInjector(cluster, {.weights = kWeights, .pause_max = 10s, .tag = kRestarterTag},
+    : PeriodicInjector(cluster,
+                       {.weights = kRestartWeights, .pause_max = 10s, .tag = kRestarterTag},
                        std::move(choices)),
       clients_(clients),
       may_begin_(std::move(may_begin)) {}

@@ -8,7 +8,7 @@ namespace {
 
 using testing::SimFileSystem;
 
-const std::string kDirectory = "/node";
+const std::string kNodeDirectory = "/node";
 const std::string kFolder = "/node/snapshots";
 
 /// Takes or cancels a snapshot of `bytes` bytes.
@@ -80,7 +80,7 @@ class SnapshotProcess final : public StoreProcess {
   SnapshotProcess(const SnapshotTrace& trace, const std::shared_ptr<SimFileSystem>& files)
       : trace_(trace),
         files_(files),
-        store_(files, kDirectory, FileSnapshotOptions{.retain = trace.retain()}) {}
+        store_(files, kNodeDirectory, FileSnapshotOptions{.retain = trace.retain()}) {}
 
   Result<void> open() override { return store_.open(); }
 

@@ -27,7 +27,6 @@ class Histogram {
     total_ += other.total_;
   }
 
-
   /// The duration that `permille` of 1000 durations do not exceed.
   Duration quantile(std::uint64_t permille) const {
     const std::uint64_t wanted = total_ * permille / 1000;

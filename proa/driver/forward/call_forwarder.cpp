@@ -27,7 +27,7 @@ Outcome outcome_once_sent(const Call& call) {
   return is_change(call) ? Outcome::unknown : Outcome::not_executed;
 }
 
-Error replaced_error() {
+Error replaced_change_error() {
   return refusal(Errc::configuration_changed,
                  "no leader has taken this call before a later one changed the same server");
 }
@@ -96,7 +96,7 @@ CallForwarder::Requests CallForwarder::take_ready() {
   if (std::ranges::none_of(ready, is_change, &Request::call)) return ready;
   for (Request& request : std::exchange(ready, {})) {
     if (request.is_replaced) {
-      refuse(std::move(request.call), replaced_error());
+      refuse(std::move(request.call), replaced_change_error());
     } else {
       (must_wait(request) ? waiting_ : ready).push_back(std::move(request));
     }
@@ -150,7 +150,7 @@ void CallForwarder::fail_overdue(Instant now, const std::optional<Server>& leade
       waiting_, [now](const Request& request) { return now < request.deadline; });
   for (auto overdue = waiting_.begin(); overdue != first; ++overdue) {
     refuse(std::move(overdue->call), overdue->is_replaced
-                                         ? replaced_error()
+                                         ? replaced_change_error()
                                          : forwarding_error(last_refusal_, leader, leader_wait_));
   }
   waiting_.erase(waiting_.begin(), first);

@@ -108,7 +108,7 @@ TEST(AQueuedLogger, RefusesWhatCannotWork) {
             Errc::invalid_config);
 }
 
-class Counter final : public ValueFsm<std::int64_t> {
+class CountingFsm final : public ValueFsm<std::int64_t> {
  public:
   std::any apply_one(std::int64_t& total, const Committed& entry) override {
     return total += as_int64(entry.command).value_or(0);
@@ -129,7 +129,8 @@ TEST(AQueuedLogger, KeepsAServerWorkingWhoseLoggerIsBlocked) {
   ASSERT_TRUE(bootstrap_cluster(config, {.logs = *logs, .stable = *stable, .snapshots = *snapshots},
                                 cluster));
   const auto raft =
-      Raft::create(config, std::make_shared<Counter>(), logs, stable, snapshots, transport).value();
+      Raft::create(config, std::make_shared<CountingFsm>(), logs, stable, snapshots, transport)
+          .value();
   config.logger->log(LogLevel::info, "a line");
   blocked->wait_until_blocked();
 

@@ -14,7 +14,7 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::SizeIs;
 
-class Lines final : public Logger {
+class WatchdogLines final : public Logger {
  public:
   bool enabled(LogLevel) const override { return true; }
   void log(LogLevel, std::string_view text) override { lines.emplace_back(text); }
@@ -22,7 +22,7 @@ class Lines final : public Logger {
 };
 
 TEST(WatchdogReports, OnlyATaskThatRunsAtTwoChecks) {
-  const auto log = std::make_shared<Lines>();
+  const auto log = std::make_shared<WatchdogLines>();
   Watchdog watchdog(log, std::chrono::seconds{1});
   const auto loop = watchdog.watch("the loop");
   const auto lane = watchdog.watch("the log lane");
@@ -41,7 +41,7 @@ TEST(WatchdogReports, OnlyATaskThatRunsAtTwoChecks) {
 }
 
 TEST(WatchdogReports, AtDoublingIntervalsAndOnceAtTheEnd) {
-  const auto log = std::make_shared<Lines>();
+  const auto log = std::make_shared<WatchdogLines>();
   Watchdog watchdog(log, std::chrono::seconds{1});
   const auto lane = watchdog.watch("the log lane");
   lane->begin();
@@ -58,7 +58,7 @@ TEST(WatchdogReports, AtDoublingIntervalsAndOnceAtTheEnd) {
 
 TEST(WatchdogReports, WithAPeriodOfAtLeastAMillisecond) {
   for (const Duration period : {Duration{}, Duration{-1}}) {
-    const auto log = std::make_shared<Lines>();
+    const auto log = std::make_shared<WatchdogLines>();
     Watchdog watchdog(log, period);
     const auto lane = watchdog.watch("the log lane");
     lane->begin();
@@ -70,7 +70,7 @@ TEST(WatchdogReports, WithAPeriodOfAtLeastAMillisecond) {
 }
 
 TEST(WatchdogReports, NothingAboutADestroyedLane) {
-  const auto log = std::make_shared<Lines>();
+  const auto log = std::make_shared<WatchdogLines>();
   Watchdog watchdog(log, std::chrono::seconds{1});
   auto lane = watchdog.watch("the log lane");
   lane->begin();

@@ -44,7 +44,7 @@ namespace {
 
 using detail::NameService;
 
-constexpr Duration kLong = std::chrono::seconds{20};  // never reached in a healthy run
+constexpr Duration kLookupWaitMax = std::chrono::seconds{20};  // never reached in a healthy run
 
 class HostNames : public testing::Test {
  protected:
@@ -66,7 +66,7 @@ class HostNames : public testing::Test {
   std::future<bool> dial(const std::string& host) {
     auto connected = std::make_shared<std::promise<bool>>();
     on_loop([&, this] {
-      dialings_.push_back(layer_->dial({host + port_}, kLong, [connected](auto stream) {
+      dialings_.push_back(layer_->dial({host + port_}, kLookupWaitMax, [connected](auto stream) {
         connected->set_value(stream.has_value());
       }));
     });
@@ -124,7 +124,7 @@ TEST_F(HostNames, WithASilentAddressAreReachedAtTheNextOne) {
 TEST_F(HostNames, WhoseAddressesAllFailHaveTheErrorOfTheFirst) {
   std::promise<std::string> why;
   on_loop([&, this] {
-    dialings_.push_back(layer_->dial({"127.0.0.2+127.255.255.255" + port_}, kLong,
+    dialings_.push_back(layer_->dial({"127.0.0.2+127.255.255.255" + port_}, kLookupWaitMax,
                                      [&](auto stream) { why.set_value(stream.error().detail); }));
   });
   const std::string detail = why.get_future().get();

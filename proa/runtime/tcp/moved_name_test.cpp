@@ -21,7 +21,7 @@
 namespace proa {
 namespace {
 
-constexpr Duration kLong = std::chrono::seconds{20};  // never reached in a healthy run
+constexpr Duration kWaitMax = std::chrono::seconds{20};  // never reached in a healthy run
 
 /// Tells when a text is logged for the first time.
 class AwaitedLine final : public Logger {
@@ -31,7 +31,7 @@ class AwaitedLine final : public Logger {
   void log(LogLevel, std::string_view line) override {
     if (line.contains(text_)) std::call_once(once_, [this] { seen_.set_value(); });
   }
-  bool arrives() { return seen_.get_future().wait_for(kLong) == std::future_status::ready; }
+  bool arrives() { return seen_.get_future().wait_for(kWaitMax) == std::future_status::ready; }
 
  private:
   std::string text_;
@@ -39,7 +39,7 @@ class AwaitedLine final : public Logger {
   std::promise<void> seen_;
 };
 
-class Counter final : public ValueFsm<std::int64_t> {
+class MovedCounter final : public ValueFsm<std::int64_t> {
  public:
   std::any apply_one(std::int64_t& total, const Committed& entry) override {
     return total += as_int64(entry.command).value_or(0);
@@ -65,7 +65,7 @@ std::unique_ptr<Raft> start(const std::string& id, std::shared_ptr<Transport> tr
   const auto snapshots = std::make_shared<MemorySnapshotStore>();
   EXPECT_TRUE(bootstrap_cluster(config, {.logs = *logs, .stable = *stable, .snapshots = *snapshots},
                                 cluster));
-  return Raft::create(config, std::make_shared<Counter>(), logs, stable, snapshots,
+  return Raft::create(config, std::make_shared<MovedCounter>(), logs, stable, snapshots,
                       std::move(transport))
       .value();
 }
@@ -85,18 +85,18 @@ TEST(AMovedName, IsResolvedAgainAfterAnotherServerRefusedRequests) {
                                           {.id = {"b"}, .address = at_b->local_address()}}};
   const Configuration others{.servers = {{.id = {"x"}, .address = at_other->local_address()}}};
   const auto other = start("x", at_other, others, kShort);
-  ASSERT_TRUE(other->wait_leader().within(kLong).get());
+  ASSERT_TRUE(other->wait_leader().within(kWaitMax).get());
 
   const auto refusal = std::make_shared<AwaitedLine>("requests to b fail");
   const auto a = start("a", at_a, cluster, kShort, refusal);
   ASSERT_TRUE(refusal->arrives());
 
   names.move_to("127.0.0.1");
-  const auto b = start("b", at_b, cluster, kLong * 10);
-  const auto leader = a->wait_leader().within(kLong).get();
+  const auto b = start("b", at_b, cluster, kWaitMax * 10);
+  const auto leader = a->wait_leader().within(kWaitMax).get();
   ASSERT_TRUE(leader) << to_string(leader.error());
   EXPECT_EQ(leader->id, ServerId{"a"});
-  const auto add = [&] { return a->apply(bytes_of(std::int64_t{1})).within(kLong).get(); };
+  const auto add = [&] { return a->apply(bytes_of(std::int64_t{1})).within(kWaitMax).get(); };
   ASSERT_TRUE(add());
 
   const std::size_t lookups = names.moving_lookups();

@@ -15,7 +15,7 @@ using testing::LogModel;
 using testing::LogStep;
 using testing::LogWorkload;
 
-void carry_out(LogStore& log, const LogStep& step) {
+void expect_step(LogStore& log, const LogStep& step) {
   if (step.write) {
     ASSERT_TRUE(log.write(*step.write));
   } else {
@@ -23,7 +23,7 @@ void carry_out(LogStore& log, const LogStep& step) {
   }
 }
 
-EntryView commands(std::uint64_t first, std::uint64_t count, std::size_t bytes) {
+EntryView equal_commands(std::uint64_t first, std::uint64_t count, std::size_t bytes) {
   std::vector<NewEntry> entries;
   for (std::uint64_t i = 0; i < count; ++i) {
     entries.push_back(
@@ -33,14 +33,14 @@ EntryView commands(std::uint64_t first, std::uint64_t count, std::size_t bytes) 
 }
 
 TEST(MemoryLogStore, FindsTheOldestWriteWithinSomeBytesAlsoAfterRemovals) {
-  const std::size_t one = commands(1, 1, 100).encoded_bytes();
+  const std::size_t one = equal_commands(1, 1, 100).encoded_bytes();
   MemoryLogStore log;
   for (const std::uint64_t first : {1U, 5U, 9U})
-    ASSERT_TRUE(log.write({.entries = commands(first, 4, 100)}));
+    ASSERT_TRUE(log.write({.entries = equal_commands(first, 4, 100)}));
   EXPECT_EQ(log.first_within(4 * one - 1), LogIndex{13});
   EXPECT_EQ(log.first_within(8 * one), LogIndex{5});
   ASSERT_TRUE(log.truncate_prefix({2}));
-  ASSERT_TRUE(log.write({.truncate_from = LogIndex{7}, .entries = commands(7, 1, 100)}));
+  ASSERT_TRUE(log.write({.truncate_from = LogIndex{7}, .entries = equal_commands(7, 1, 100)}));
   EXPECT_EQ(log.first_within(3 * one - 1), LogIndex{7});
   EXPECT_EQ(log.first_within(5 * one - 1), LogIndex{5});
   EXPECT_EQ(log.first_within(5 * one), LogIndex{3});
@@ -59,7 +59,7 @@ TEST(MemoryLogStore, MatchesLogModelAfterEveryStep) {
     for (int i = 0; i < 200; ++i) {
       const LogStep step = workload.next(model);
       apply(model, step);
-      carry_out(log, step);
+      expect_step(log, step);
       ASSERT_EQ(log.open().value(), model.summary());
       if (model.empty()) continue;
       const LogIndex from{random.between(model.first().value, model.last().value)};
@@ -73,13 +73,13 @@ TEST(MemoryLogStore, MatchesLogModelAfterEveryStep) {
 
 TEST(MemoryLogStore, ReadsAtLeastOneEntry) {
   MemoryLogStore log;
-  ASSERT_TRUE(log.write({.entries = commands(1, 5, 100)}));
+  ASSERT_TRUE(log.write({.entries = equal_commands(1, 5, 100)}));
   EXPECT_EQ(log.read({LogIndex{2}, LogIndex{5}}, 1).value().size(), 1U);
 }
 
 TEST(MemoryLogStore, RefusesToReadOutsideTheLog) {
   MemoryLogStore log;
-  ASSERT_TRUE(log.write({.entries = commands(1, 5, 10)}));
+  ASSERT_TRUE(log.write({.entries = equal_commands(1, 5, 10)}));
   ASSERT_TRUE(log.truncate_prefix(LogIndex{2}));
   for (const LogIndex outside : {LogIndex{0}, LogIndex{2}, LogIndex{6}}) {
     const auto read = log.read({outside, LogIndex{9}}, 1000);

@@ -14,7 +14,7 @@ using store::HeaderState;
 
 constexpr store::HeaderKind kSlotHeader{.magic = 0x54535250, .format = 1};  // "PRST"
 constexpr std::uint16_t kSlotHeaderBytes = 32;
-constexpr const char* kFailedSync = ".sync-failed";
+constexpr const char* kFailedSyncSuffix = ".sync-failed";
 constexpr std::uint64_t kSlotBytesMin = FileStableStore::kBytesMax + kSlotHeaderBytes;
 
 template <class Values>
@@ -83,7 +83,7 @@ Result<void> FileStableStore::settle(const Slot& first, const Slot& second) {
   values_ = newest.values;
   sequence_ = newest.sequence;
 
-  const std::string failed_sync = path_ + kFailedSync;
+  const std::string failed_sync = path_ + kFailedSyncSuffix;
   PROA_TRY(const bool sync_had_failed, files_->exists(failed_sync));
   if (sync_had_failed) {
     PROA_TRY(write_anew(values_, sequence_));
@@ -158,7 +158,7 @@ Result<void> FileStableStore::write_slot(std::size_t number, ByteView slot) {
 Result<void> FileStableStore::sync() {
   Result<void> done = file_->sync();
   // An error here is ignored: the caller gets that of the sync.
-  if (!done) (void)files_->open(path_ + kFailedSync, OpenMode::create);
+  if (!done) (void)files_->open(path_ + kFailedSyncSuffix, OpenMode::create);
   return done;
 }
 

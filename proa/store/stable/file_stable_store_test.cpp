@@ -16,7 +16,7 @@ constexpr std::uint64_t kFates = 40;
 constexpr std::uint64_t kSlotBytes = std::uint64_t{64} << 10;
 const std::string kPath = "/data/stable";
 
-std::shared_ptr<SimDisk> new_disk(std::uint64_t seed = 1) {
+std::shared_ptr<SimDisk> stable_disk(std::uint64_t seed = 1) {
   return std::make_shared<SimDisk>(testing::SimDiskOptions{}, seed);
 }
 
@@ -50,7 +50,7 @@ void overwrite(const std::shared_ptr<SimDisk>& disk, std::uint64_t offset, ByteV
 }
 
 TEST(FileStableStore, KeepsValuesThroughAPowerCut) {
-  const auto disk = new_disk();
+  const auto disk = stable_disk();
   ASSERT_TRUE(save(disk, "7", "n1"));
   disk->lose_everything_unsynced();
   EXPECT_EQ(value_of(disk, "term"), "7");
@@ -59,7 +59,7 @@ TEST(FileStableStore, KeepsValuesThroughAPowerCut) {
 }
 
 TEST(FileStableStore, KeepsOtherKeysDuringASet) {
-  const auto disk = new_disk();
+  const auto disk = stable_disk();
   ASSERT_TRUE(save(disk, "7", "n1"));
   FileStableStore stable(std::make_shared<SimFileSystem>(disk), kPath);
   ASSERT_TRUE(stable.open());
@@ -74,7 +74,7 @@ TEST(FileStableStore, KeepsOtherKeysDuringASet) {
 void crash_in_set_and_open(std::uint64_t crash_at, std::uint64_t crash_open_at,
                            std::uint64_t seed) {
   const std::string long_vote(1500, 'v');  // so that a copy takes several sectors
-  const auto disk = new_disk(seed);
+  const auto disk = stable_disk(seed);
   ASSERT_TRUE(save(disk, "7", "n1"));
   bool done = false;
   {
@@ -113,7 +113,7 @@ TEST(FileStableStore, HoldsOldOrNewValuesAfterACrashAtAnyOperation) {
 TEST(FileStableStore, StartsAfterACrashDuringItsCreation) {
   for (std::uint64_t crash_at = 1; crash_at < 20; ++crash_at) {
     for (std::uint64_t seed = 0; seed < kFates; ++seed) {
-      const auto disk = new_disk(seed);
+      const auto disk = stable_disk(seed);
       {
         const auto files = std::make_shared<SimFileSystem>(disk);
         FileStableStore stable(files, kPath);
@@ -133,7 +133,7 @@ TEST(FileStableStore, StartsAfterACrashDuringItsCreation) {
 // Both copies hold the newest values, so damage to one cannot bring an older vote back.
 TEST(FileStableStore, KeepsTheNewestValuesIfOneCopyIsDamaged) {
   for (const std::uint64_t slot : {std::uint64_t{0}, std::uint64_t{1}}) {
-    const auto disk = new_disk();
+    const auto disk = stable_disk();
     ASSERT_TRUE(save(disk, "7", "n1"));
     ASSERT_TRUE(save(disk, "8", "n2"));
     ASSERT_TRUE(disk->flip_bit(kPath, slot * kSlotBytes + 45, 3));
@@ -145,7 +145,7 @@ TEST(FileStableStore, KeepsTheNewestValuesIfOneCopyIsDamaged) {
 }
 
 TEST(FileStableStore, ReplacesAFileThatWasCutOff) {
-  const auto disk = new_disk();
+  const auto disk = stable_disk();
   ASSERT_TRUE(save(disk, "7", "n1"));
   ASSERT_TRUE(SimFileSystem{disk}.open(kPath, OpenMode::write).value()->truncate(4096));
   ASSERT_TRUE(save(disk, "8", std::string(3000, 'n')));
@@ -154,7 +154,7 @@ TEST(FileStableStore, ReplacesAFileThatWasCutOff) {
 }
 
 TEST(FileStableStore, UpdatesTheOlderCopyAfterACrashBetweenTheTwo) {
-  const auto disk = new_disk();
+  const auto disk = stable_disk();
   ASSERT_TRUE(save(disk, "7", "n1"));
   {
     const auto files = std::make_shared<SimFileSystem>(disk);
@@ -169,7 +169,7 @@ TEST(FileStableStore, UpdatesTheOlderCopyAfterACrashBetweenTheTwo) {
 }
 
 TEST(FileStableStore, RefusesToOpenWhenBothCopiesAreDamaged) {
-  const auto disk = new_disk();
+  const auto disk = stable_disk();
   ASSERT_TRUE(save(disk, "7", "n1"));
   ASSERT_TRUE(disk->flip_bit(kPath, 9, 0));
   ASSERT_TRUE(disk->flip_bit(kPath, kSlotBytes + 9, 0));
@@ -177,7 +177,7 @@ TEST(FileStableStore, RefusesToOpenWhenBothCopiesAreDamaged) {
 }
 
 TEST(FileStableStore, RefusesANewerFormatWithoutAChange) {
-  const auto disk = new_disk();
+  const auto disk = stable_disk();
   ASSERT_TRUE(save(disk, "7", "n1"));
   std::vector<std::byte> header(12);
   header[0] = std::byte{'P'}, header[1] = std::byte{'R'}, header[2] = std::byte{'S'};
@@ -197,7 +197,7 @@ TEST(FileStableStore, RefusesANewerFormatWithoutAChange) {
 }
 
 TEST(FileStableStore, RefusesSetsAfterAFailedSync) {
-  const auto files = std::make_shared<SimFileSystem>(new_disk());
+  const auto files = std::make_shared<SimFileSystem>(stable_disk());
   FileStableStore stable(files, kPath);
   ASSERT_TRUE(stable.open());
   files->inject(
@@ -211,7 +211,7 @@ TEST(FileStableStore, RefusesSetsAfterAFailedSync) {
 // After a failed sync the kernel marks pages clean that are not on the disk. Values that a later
 // start reads must survive a power cut, also if some starts in between failed in the same way.
 void fail_in_set_and_open(std::uint64_t failed_of_set, std::uint64_t failed_of_open) {
-  const auto disk = new_disk();
+  const auto disk = stable_disk();
   ASSERT_TRUE(save(disk, "7", "n1"));
   {
     FileStableStore stable(std::make_shared<SimFileSystem>(disk), kPath);
@@ -244,7 +244,7 @@ TEST(FileStableStore, WritesANewFileAfterFailedSyncs) {
 TEST(FileStableStore, RemovesAnUnfinishedFileIfTheDiskIsFull) {
   bool opened = false;
   for (std::uint64_t operation = 1; !opened; ++operation) {
-    const auto disk = new_disk();
+    const auto disk = stable_disk();
     const auto files = std::make_shared<SimFileSystem>(disk);
     files->inject({.at_operation = operation, .kind = testing::DiskFault::Kind::no_space});
     opened = FileStableStore(files, kPath).open().has_value();
@@ -254,7 +254,7 @@ TEST(FileStableStore, RemovesAnUnfinishedFileIfTheDiskIsFull) {
 }
 
 TEST(FileStableStore, RefusesTooManyBytesAndAcceptsLaterSets) {
-  const auto disk = new_disk();
+  const auto disk = stable_disk();
   FileStableStore stable(std::make_shared<SimFileSystem>(disk), kPath);
   ASSERT_TRUE(stable.open());
   const auto refused =

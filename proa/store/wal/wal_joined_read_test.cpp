@@ -14,10 +14,10 @@ namespace {
 
 using ::testing::HasSubstr;
 
-constexpr std::uint64_t kBlock = 4096;  // one batch here
-constexpr std::uint64_t kJoined = store::kJoinedBytesMax / kBlock;
+constexpr std::uint64_t kSmallBatch = 4096;  // one batch here
+constexpr std::uint64_t kJoined = store::kJoinedBytesMax / kSmallBatch;
 
-EntryView commands(IndexRange range, Term term) {
+EntryView numbered_commands(IndexRange range, Term term) {
   std::vector<NewEntry> entries;
   for (LogIndex index = range.first; index <= range.last; index = next(index))
     entries.push_back({.index = index, .term = term, .data = bytes_of(to_string(index))});
@@ -35,13 +35,13 @@ class WalJoinedRead : public ::testing::Test {
   }
   void write(IndexRange range, Term term) {
     for (LogIndex first = range.first; first < range.last; first = first + 2)
-      EXPECT_TRUE(log_.write({.entries = commands({first, next(first)}, term)}));
+      EXPECT_TRUE(log_.write({.entries = numbered_commands({first, next(first)}, term)}));
   }
-  static std::uint64_t offset_of(std::uint64_t batch) { return (2 + batch) * kBlock; }
+  static std::uint64_t offset_of(std::uint64_t batch) { return (2 + batch) * kSmallBatch; }
   std::vector<std::byte> block_at(std::uint64_t offset) const {
-    std::vector<std::byte> bytes(kBlock);
+    std::vector<std::byte> bytes(kSmallBatch);
     const auto file = files_->open(segment_, OpenMode::read).value();
-    EXPECT_EQ(file->read_at(offset, bytes).value(), kBlock);
+    EXPECT_EQ(file->read_at(offset, bytes).value(), kSmallBatch);
     return bytes;
   }
   /// With valid checksums, as far as the block has the entries.
@@ -68,9 +68,9 @@ class WalJoinedRead : public ::testing::Test {
     EXPECT_EQ(all.error().code, Errc::corrupt);
     EXPECT_THAT(all.error().detail, HasSubstr("at offset " + std::to_string(offset_of(5))));
     EXPECT_THAT(all.error().detail, HasSubstr("entry 11: " + why));
-    EXPECT_TRUE(log_.read(kAll, 1).value() == commands({{1}, {1}}, Term{1}));
+    EXPECT_TRUE(log_.read(kAll, 1).value() == numbered_commands({{1}, {1}}, Term{1}));
     for (const IndexRange range : {IndexRange{{1}, {10}}, IndexRange{{13}, kAll.last}})
-      EXPECT_TRUE(log_.read(range, SIZE_MAX).value() == commands(range, Term{1}));
+      EXPECT_TRUE(log_.read(range, SIZE_MAX).value() == numbered_commands(range, Term{1}));
   }
 
   std::string segment_ = "/log/" + store::segment_name(1, LogIndex{1});
@@ -84,7 +84,7 @@ class WalJoinedRead : public ::testing::Test {
 TEST_F(WalJoinedRead, ReadsTheFileOnceForManyBatches) {
   watch_.reads = 0;
   const EntryView entries = log_.read(kAll, SIZE_MAX).value();
-  EXPECT_TRUE(entries == commands(kAll, Term{1}));
+  EXPECT_TRUE(entries == numbered_commands(kAll, Term{1}));
   EXPECT_EQ(watch_.reads, 4U);  // the last batch is read alone
   EXPECT_EQ(entries.runs().size(), 4U);
 }
@@ -102,37 +102,40 @@ TEST_F(WalJoinedRead, GoesOnWithinJoinedBatchesWithoutAnotherRead) {
   EntryView entries;
   while (entries.last_index() < kAll.last)
     entries.append(log_.read({next(entries.last_index()), kAll.last}, 250).value());
-  EXPECT_TRUE(entries == commands(kAll, Term{1}));
+  EXPECT_TRUE(entries == numbered_commands(kAll, Term{1}));
   EXPECT_EQ(watch_.reads, 4U);
 }
 
 TEST_F(WalJoinedRead, ReturnsNoEntryThatWasTruncatedAfterAnEarlierRead) {
   ASSERT_EQ(log_.read(kAll, 1).value().size(), 1U);  // the log keeps the joined batches
   const LogIndex cut{6};
-  ASSERT_TRUE(log_.write({.truncate_from = cut, .entries = commands({cut, cut}, Term{2})}));
+  ASSERT_TRUE(
+      log_.write({.truncate_from = cut, .entries = numbered_commands({cut, cut}, Term{2})}));
   write({next(cut), kAll.last}, Term{2});
-  EntryView expected = commands({{2}, previous(cut)}, Term{1});
-  expected.append(commands({cut, kAll.last}, Term{2}));
+  EntryView expected = numbered_commands({{2}, previous(cut)}, Term{1});
+  expected.append(numbered_commands({cut, kAll.last}, Term{2}));
   EXPECT_TRUE(log_.read({{2}, kAll.last}, SIZE_MAX).value() == expected);
 }
 
 // The batch with the truncation is adjacent to the one that it cuts.
 TEST_F(WalJoinedRead, ReturnsNoEntryThatTheNextBatchHasReplaced) {
   const LogIndex cut = kAll.last;
-  ASSERT_TRUE(log_.write({.truncate_from = cut, .entries = commands({cut, cut}, Term{2})}));
+  ASSERT_TRUE(
+      log_.write({.truncate_from = cut, .entries = numbered_commands({cut, cut}, Term{2})}));
   write({next(cut), cut + 10}, Term{2});
-  EntryView expected = commands({LogIndex{cut.value - 9}, previous(cut)}, Term{1});
-  expected.append(commands({cut, cut + 10}, Term{2}));
+  EntryView expected = numbered_commands({LogIndex{cut.value - 9}, previous(cut)}, Term{1});
+  expected.append(numbered_commands({cut, cut + 10}, Term{2}));
   EXPECT_TRUE(log_.read({expected.first_index(), cut + 10}, SIZE_MAX).value() == expected);
 }
 
 // So a bad sector in a removed batch cannot fail the read.
 TEST_F(WalJoinedRead, DoesNotJoinAcrossRemovedBatches) {
   const LogIndex cut{kAll.last.value - 3};
-  ASSERT_TRUE(log_.write({.truncate_from = cut, .entries = commands({cut, next(cut)}, Term{2})}));
+  ASSERT_TRUE(
+      log_.write({.truncate_from = cut, .entries = numbered_commands({cut, next(cut)}, Term{2})}));
   write({cut + 2, cut + 7}, Term{2});
-  EntryView expected = commands({{cut.value - 8}, previous(cut)}, Term{1});
-  expected.append(commands({cut, cut + 7}, Term{2}));
+  EntryView expected = numbered_commands({{cut.value - 8}, previous(cut)}, Term{1});
+  expected.append(numbered_commands({cut, cut + 7}, Term{2}));
   const EntryView entries = log_.read({expected.first_index(), cut + 7}, SIZE_MAX).value();
   EXPECT_TRUE(entries == expected);
   std::vector<std::size_t> sizes;
@@ -144,7 +147,7 @@ TEST_F(WalJoinedRead, DoesNotJoinAcrossRemovedBatches) {
 TEST_F(WalJoinedRead, BeginsWithinABatchWhoseFirstEntryWasRemoved) {
   ASSERT_TRUE(log_.truncate_prefix(LogIndex{3}));
   const IndexRange range{{4}, kAll.last};
-  EXPECT_TRUE(log_.read(range, SIZE_MAX).value() == commands(range, Term{1}));
+  EXPECT_TRUE(log_.read(range, SIZE_MAX).value() == numbered_commands(range, Term{1}));
 }
 
 TEST_F(WalJoinedRead, NamesABatchWithDamagedEntries) {

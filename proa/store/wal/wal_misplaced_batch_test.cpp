@@ -13,9 +13,9 @@
 namespace proa {
 namespace {
 
-constexpr const char* kDirectory = "/log";
-constexpr std::uint64_t kBlock = 4096;  // one batch here
-constexpr std::uint64_t kFirstBatch = 2 * kBlock;
+constexpr const char* kLogFolder = "/log";
+constexpr std::uint64_t kOneBatch = 4096;  // one batch here
+constexpr std::uint64_t kFirstBatchAt = 2 * kOneBatch;
 
 EntryView command(std::uint64_t index, Term term) {
   const NewEntry entry{.index = LogIndex{index}, .term = term, .data = bytes_of("x")};
@@ -36,7 +36,7 @@ class WalMisplacedBatch : public ::testing::Test {
   }
   void start() {
     log_ = std::make_unique<Wal>(
-        std::make_shared<testing::SimFileSystem>(disk_), kDirectory,
+        std::make_shared<testing::SimFileSystem>(disk_), kLogFolder,
         WalOptions{.segment_bytes = WalOptions::kSegmentBytesMin, .seed = ++starts_});
     EXPECT_TRUE(log_->open());
   }
@@ -45,16 +45,16 @@ class WalMisplacedBatch : public ::testing::Test {
       EXPECT_TRUE(log_->write({.entries = command(index, term)}));
   }
   std::vector<std::byte> block_at(std::uint64_t offset) {
-    std::vector<std::byte> bytes(kBlock);
+    std::vector<std::byte> bytes(kOneBatch);
     testing::SimFileSystem files(disk_);
     const auto file = files.open(first_segment_, OpenMode::read).value();
-    EXPECT_EQ(file->read_at(offset, bytes).value(), kBlock);
+    EXPECT_EQ(file->read_at(offset, bytes).value(), kOneBatch);
     return bytes;
   }
   /// Batches of the first segment, counted from 0.
   void copy_batch(std::uint64_t from, std::uint64_t onto) {
-    EXPECT_TRUE(disk_->damage(first_segment_, kFirstBatch + onto * kBlock,
-                              block_at(kFirstBatch + from * kBlock)));
+    EXPECT_TRUE(disk_->damage(first_segment_, kFirstBatchAt + onto * kOneBatch,
+                              block_at(kFirstBatchAt + from * kOneBatch)));
   }
   /// Nothing: the read succeeds.
   std::optional<Errc> code_of_read(std::uint64_t index) {
@@ -62,7 +62,7 @@ class WalMisplacedBatch : public ::testing::Test {
     return read ? std::nullopt : std::optional{read.error().code};
   }
 
-  std::string first_segment_ = std::string(kDirectory) + "/" + store::segment_name(1, LogIndex{1});
+  std::string first_segment_ = std::string(kLogFolder) + "/" + store::segment_name(1, LogIndex{1});
   std::shared_ptr<testing::SimDisk> disk_ =
       std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1);
   std::unique_ptr<Wal> log_;
@@ -88,11 +88,11 @@ TEST_F(WalMisplacedBatch, RefusesATruncatedBatch) {
 TEST_F(WalMisplacedBatch, RefusesABatchThatLacksTheEntriesOfItsFooter) {
   const std::uint32_t seed = store::crc_seed(store::decode_segment_header(block_at(0)).value());
   store::BatchHeader batch =
-      store::decode_batch_header(block_at(kFirstBatch + kBlock), seed).value();
+      store::decode_batch_header(block_at(kFirstBatchAt + kOneBatch), seed).value();
   batch.kind = store::BatchKind::suffix_truncation;
   batch.count = batch.bytes = 0;
   batch.chain = store::begin_chain(batch);
-  ASSERT_TRUE(disk_->damage(first_segment_, kFirstBatch + kBlock, store::encode(batch, seed)));
+  ASSERT_TRUE(disk_->damage(first_segment_, kFirstBatchAt + kOneBatch, store::encode(batch, seed)));
   start();
   EXPECT_EQ(code_of_read(2), Errc::corrupt);
 }

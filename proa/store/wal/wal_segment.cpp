@@ -11,7 +11,7 @@
 namespace proa::store {
 namespace {
 
-constexpr std::size_t kChunkBytes = std::size_t{1} << 20;
+constexpr std::size_t kSegmentChunkBytes = std::size_t{1} << 20;
 /// WalIndex holds no larger offset. A larger segment has a single oversized batch.
 constexpr std::uint64_t kDataBytesMax = kOffsetUnit << 32;
 
@@ -138,7 +138,7 @@ Result<FoundBatch> read_batch(const Segment& segment, std::uint64_t offset) {
   found.header = *batch;
   const std::uint64_t room = header.data_bytes - offset - kBatchHeaderBytes;
   if (batch->bytes > room) return found;
-  if (batch->bytes > kChunkBytes) {  // the file may be much shorter than its header says
+  if (batch->bytes > kSegmentChunkBytes) {  // the file may be much shorter than its header says
     PROA_TRY(const std::uint64_t size, segment.file->size());
     if (batch->bytes > size) return found;
   }
@@ -191,7 +191,7 @@ Result<std::optional<std::uint64_t>> find_block(const Segment& segment, std::uin
                                                 Fn<bool(ByteView)> matches) {
   const std::uint64_t block = segment.header.block_bytes;
   PROA_TRY(const std::uint64_t end, segment.file->size());
-  std::vector<std::byte> chunk(round_up(std::min<std::uint64_t>(kChunkBytes, end), block));
+  std::vector<std::byte> chunk(round_up(std::min<std::uint64_t>(kSegmentChunkBytes, end), block));
   for (std::uint64_t at = round_up(offset, block); at < end;) {
     PROA_TRY(read_padded(*segment.file, at, chunk));
     for (std::uint64_t in = 0; in < chunk.size() && at < end; in += block) {

@@ -9,14 +9,14 @@
 namespace proa::store {
 namespace {
 
-constexpr std::string_view kSuffix = ".spare";
+constexpr std::string_view kSpareSuffix = ".spare";
 
 /// Zeros of one step of prepare(). A sync of the log may have to wait for them at the disk.
 constexpr std::uint64_t kStepBytes = std::uint64_t{1} << 20;
 
 std::optional<std::uint64_t> number_of(std::string_view name) {
-  if (!name.ends_with(kSuffix)) return std::nullopt;
-  name.remove_suffix(kSuffix.size());
+  if (!name.ends_with(kSpareSuffix)) return std::nullopt;
+  name.remove_suffix(kSpareSuffix.size());
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), number);
   if (error != std::errc{} || end != name.data() + name.size()) return std::nullopt;
@@ -64,7 +64,7 @@ std::size_t SpareSegments::ready() const {
 
 std::string SpareSegments::new_name() {
   const std::uint64_t number = shared_.with([](Shared& shared) { return ++shared.last_number; });
-  return std::to_string(number) + std::string(kSuffix);
+  return std::to_string(number) + std::string(kSpareSuffix);
 }
 
 Result<SpareSegments::Begun> SpareSegments::create(std::uint64_t size) {

@@ -20,8 +20,8 @@ using testing::LogWorkload;
 using testing::SimDisk;
 using testing::SimFileSystem;
 
-const std::string kDirectory = "/data/log";
-constexpr std::uint64_t kBlock = 4096;
+const std::string kWalDirectory = "/data/log";
+constexpr std::uint64_t kDiskBlock = 4096;
 constexpr std::uint64_t kBatchesInSegment =
     13;  // of one block; two headers and a seal take the rest
 
@@ -34,7 +34,7 @@ struct Process {
   explicit Process(const std::shared_ptr<SimDisk>& disk, std::uint64_t seed = 1,
                    std::uint64_t segment_bytes = WalOptions::kSegmentBytesMin)
       : files(std::make_shared<SimFileSystem>(disk)),
-        log(files, kDirectory, {.segment_bytes = segment_bytes, .seed = seed}),
+        log(files, kWalDirectory, {.segment_bytes = segment_bytes, .seed = seed}),
         opened(log.open()) {}
   std::shared_ptr<SimFileSystem> files;
   Wal log;
@@ -43,7 +43,7 @@ struct Process {
 
 std::size_t spares_on(const std::shared_ptr<SimDisk>& disk) {
   SimFileSystem files(disk);
-  const auto entries = files.list(kDirectory);
+  const auto entries = files.list(kWalDirectory);
   return static_cast<std::size_t>(
       std::count_if(entries->begin(), entries->end(),
                     [](const DirectoryEntry& entry) { return entry.name.ends_with(".spare"); }));
@@ -52,15 +52,15 @@ std::size_t spares_on(const std::shared_ptr<SimDisk>& disk) {
 std::vector<std::string> segments_on(const std::shared_ptr<SimDisk>& disk) {
   SimFileSystem files(disk);
   std::vector<std::string> names;
-  const auto entries = files.list(kDirectory);
+  const auto entries = files.list(kWalDirectory);
   for (const DirectoryEntry& entry : *entries) {
     if (store::parse_segment_name(entry.name)) names.push_back(entry.name);
   }
   return names;
 }
 
-EntryView commands(std::uint64_t first, std::uint64_t count, std::size_t bytes,
-                   Term term = Term{1}) {
+EntryView test_commands(std::uint64_t first, std::uint64_t count, std::size_t bytes,
+                        Term term = Term{1}) {
   std::vector<NewEntry> entries;
   for (std::uint64_t i = 0; i < count; ++i) {
     std::string data = std::to_string(first + i) + " in term " + to_string(term);
@@ -73,7 +73,7 @@ EntryView commands(std::uint64_t first, std::uint64_t count, std::size_t bytes,
 /// Entries first to last, each in a batch of one block.
 void write_one_by_one(Wal& log, std::uint64_t first, std::uint64_t last, Term term = Term{1}) {
   for (std::uint64_t i = first; i <= last; ++i) {
-    ASSERT_TRUE(log.write({.entries = commands(i, 1, 10, term)}));
+    ASSERT_TRUE(log.write({.entries = test_commands(i, 1, 10, term)}));
   }
 }
 
@@ -133,8 +133,9 @@ TEST(Wal, WritesABatchWithOneWriteAndOneSync) {
   Process process(new_disk());
   const std::uint64_t operations = process.files->operations();
   const std::uint64_t syncs = process.files->syncs();
-  ASSERT_TRUE(process.log.write({.entries = commands(1, 8, 3000)}));
-  ASSERT_TRUE(process.log.write({.truncate_from = LogIndex{5}, .entries = commands(5, 2, 10)}));
+  ASSERT_TRUE(process.log.write({.entries = test_commands(1, 8, 3000)}));
+  ASSERT_TRUE(
+      process.log.write({.truncate_from = LogIndex{5}, .entries = test_commands(5, 2, 10)}));
   ASSERT_TRUE(process.log.truncate_prefix(LogIndex{2}));
   EXPECT_EQ(process.files->syncs() - syncs, 3U);
   EXPECT_EQ(process.files->operations() - operations, 6U);
@@ -142,7 +143,7 @@ TEST(Wal, WritesABatchWithOneWriteAndOneSync) {
 
 TEST(Wal, WritesNothingForEmptyBatchesAndRepeatedRemovals) {
   Process process(new_disk());
-  ASSERT_TRUE(process.log.write({.entries = commands(1, 8, 10)}));
+  ASSERT_TRUE(process.log.write({.entries = test_commands(1, 8, 10)}));
   ASSERT_TRUE(process.log.truncate_prefix(LogIndex{5}));
   const std::uint64_t operations = process.files->operations();
   ASSERT_TRUE(process.log.write({.commit_hint = LogIndex{7}}));
@@ -154,15 +155,16 @@ TEST(Wal, WritesNothingForEmptyBatchesAndRepeatedRemovals) {
 // A torn block must not damage an acknowledged batch.
 TEST(Wal, StartsEveryBatchInANewBlock) {
   auto disk = new_disk();
-  disk->options().block_bytes = 2 * kBlock;
+  disk->options().block_bytes = 2 * kDiskBlock;
   Process process(disk);
   write_one_by_one(process.log, 1, 3);
   const auto file =
-      process.files->open(kDirectory + "/" + segments_on(disk).front(), OpenMode::read);
-  for (std::uint64_t offset = 0; offset < 10 * kBlock; offset += kBlock) {
-    std::vector<std::byte> bytes(kBlock);
+      process.files->open(kWalDirectory + "/" + segments_on(disk).front(), OpenMode::read);
+  for (std::uint64_t offset = 0; offset < 10 * kDiskBlock; offset += kDiskBlock) {
+    std::vector<std::byte> bytes(kDiskBlock);
     ASSERT_TRUE((*file)->read_at(offset, bytes));
-    const bool begins = offset == 4 * kBlock || offset == 6 * kBlock || offset == 8 * kBlock;
+    const bool begins =
+        offset == 4 * kDiskBlock || offset == 6 * kDiskBlock || offset == 8 * kDiskBlock;
     EXPECT_EQ(store::resembles_batch_of(bytes, 1), begins) << offset;
   }
 }
@@ -172,7 +174,7 @@ TEST(Wal, MakesTheLogDurableAtOpen) {
   {
     Process process(disk);
     process.files->crash_at_next(SimFileSystem::Moment::before_sync);
-    ASSERT_FALSE(process.log.write({.entries = commands(1, 3, 10)}));
+    ASSERT_FALSE(process.log.write({.entries = test_commands(1, 3, 10)}));
   }
   // The process has ended; the page cache still has its writes.
   {
@@ -187,10 +189,10 @@ TEST(Wal, RefusesWritesAfterAFailedOne) {
   for (const DiskFault::Kind kind :
        {DiskFault::Kind::io_error, DiskFault::Kind::no_space, DiskFault::Kind::sync_error}) {
     Process process(new_disk());
-    ASSERT_TRUE(process.log.write({.entries = commands(1, 3, 10)}));
+    ASSERT_TRUE(process.log.write({.entries = test_commands(1, 3, 10)}));
     process.files->inject({.at_operation = process.files->operations() + 2, .kind = kind});
-    ASSERT_FALSE(process.log.write({.entries = commands(4, 1, 10)}));
-    const auto later = process.log.write({.entries = commands(4, 1, 10)});
+    ASSERT_FALSE(process.log.write({.entries = test_commands(4, 1, 10)}));
+    const auto later = process.log.write({.entries = test_commands(4, 1, 10)});
     ASSERT_FALSE(later);
     EXPECT_EQ(later.error().code, Errc::io_error);
     EXPECT_NE(later.error().detail.find("an earlier write failed"), std::string::npos);
@@ -206,10 +208,10 @@ TEST(Wal, CopiesTheNewestSegmentAfterAFailedSync) {
   const auto disk = new_disk();
   {
     Process process(disk);
-    ASSERT_TRUE(process.log.write({.entries = commands(1, 3, 10)}));
+    ASSERT_TRUE(process.log.write({.entries = test_commands(1, 3, 10)}));
     process.files->inject(
         {.at_operation = process.files->operations() + 2, .kind = DiskFault::Kind::sync_error});
-    ASSERT_FALSE(process.log.write({.entries = commands(4, 1, 10)}));
+    ASSERT_FALSE(process.log.write({.entries = test_commands(4, 1, 10)}));
   }
   {
     Process process(disk);
@@ -226,14 +228,14 @@ TEST(Wal, IsReadyForAWriteThatFitsTheSegment) {
   Process process(new_disk());
   for (std::uint64_t i = 1; i <= kBatchesInSegment; ++i) {
     ASSERT_TRUE(process.log.ready_for(100)) << i;
-    ASSERT_TRUE(process.log.write({.entries = commands(i, 1, 10)}));
+    ASSERT_TRUE(process.log.write({.entries = test_commands(i, 1, 10)}));
   }
   EXPECT_FALSE(process.log.ready_for(100));
   EXPECT_EQ(process.log.counters().rolls, 1U);
-  ASSERT_TRUE(process.log.write({.entries = commands(kBatchesInSegment + 1, 1, 10)}));
+  ASSERT_TRUE(process.log.write({.entries = test_commands(kBatchesInSegment + 1, 1, 10)}));
   EXPECT_EQ(process.log.counters().rolls, 2U);
   EXPECT_TRUE(process.log.ready_for(100));
-  EXPECT_FALSE(process.log.ready_for(kBatchesInSegment * kBlock));
+  EXPECT_FALSE(process.log.ready_for(kBatchesInSegment * kDiskBlock));
   EXPECT_FALSE(process.log.ready_for(kInlineWriteMax));
 }
 
@@ -249,12 +251,12 @@ TEST(Wal, IsNotReadyForAWriteIfTheNewestSegmentIsSealed) {
     Process process(disk);
     write_one_by_one(process.log, 1, kBatchesInSegment - 3);
     process.files->crash_after(3);  // after the seal, before the next segment exists
-    ASSERT_FALSE(process.log.write({.entries = commands(kBatchesInSegment - 2, 4, 6000)}));
+    ASSERT_FALSE(process.log.write({.entries = test_commands(kBatchesInSegment - 2, 4, 6000)}));
   }
   Process process(disk);
   ASSERT_TRUE(process.opened);
   EXPECT_FALSE(process.log.ready_for(10));
-  ASSERT_TRUE(process.log.write({.entries = commands(kBatchesInSegment - 2, 1, 10)}));
+  ASSERT_TRUE(process.log.write({.entries = test_commands(kBatchesInSegment - 2, 1, 10)}));
   EXPECT_EQ(process.log.counters().rolls, 1U);
   EXPECT_EQ(Process(disk).opened->log.entries.last, LogIndex{kBatchesInSegment - 2});
 }
@@ -264,7 +266,7 @@ TEST(Wal, RemovesAnIncompleteSpare) {
   disk->options().reserves = false;
   {
     Process process(disk, 1, std::uint64_t{4} << 20);
-    ASSERT_TRUE(process.log.write({.entries = commands(1, 1, 3 << 20)}));
+    ASSERT_TRUE(process.log.write({.entries = test_commands(1, 1, 3 << 20)}));
     ASSERT_TRUE(process.log.prepare());
     ASSERT_EQ(spares_on(disk), 1U);
   }
@@ -276,7 +278,7 @@ TEST(Wal, RemovesAnIncompleteSpare) {
 TEST(Wal, RemovesASpareThatDoesNotFitTheDisk) {
   const auto disk = new_disk();
   Process process(disk, 1, std::uint64_t{4} << 20);
-  ASSERT_TRUE(process.log.write({.entries = commands(1, 1, 3 << 20)}));
+  ASSERT_TRUE(process.log.write({.entries = test_commands(1, 1, 3 << 20)}));
   const std::uint64_t used = disk->bytes_used();
   disk->options().capacity_bytes = used + (std::uint64_t{2} << 20);
   prepare_all(process.log);
@@ -287,24 +289,25 @@ TEST(Wal, RemovesASpareThatDoesNotFitTheDisk) {
 // The power was cut during the copy, and the mark of the failed sync was lost.
 TEST(Wal, RemovesAnUnfinishedCopy) {
   const auto disk = new_disk();
-  ASSERT_TRUE(Process(disk).log.write({.entries = commands(1, 3, 10)}));
-  ASSERT_TRUE(SimFileSystem(disk).open(kDirectory + "/tail.copy", OpenMode::create));
+  ASSERT_TRUE(Process(disk).log.write({.entries = test_commands(1, 3, 10)}));
+  ASSERT_TRUE(SimFileSystem(disk).open(kWalDirectory + "/tail.copy", OpenMode::create));
   ASSERT_TRUE(Process(disk).opened);
-  EXPECT_FALSE(*SimFileSystem(disk).exists(kDirectory + "/tail.copy"));
+  EXPECT_FALSE(*SimFileSystem(disk).exists(kWalDirectory + "/tail.copy"));
 }
 
 TEST(Wal, RemovesACopyThatDoesNotFitTheDisk) {
   const auto disk = new_disk();
   {
     Process process(disk);
-    ASSERT_TRUE(process.log.write({.entries = commands(1, 3, 3 * kBlock)}));  // most of the segment
+    ASSERT_TRUE(process.log.write(
+        {.entries = test_commands(1, 3, 3 * kDiskBlock)}));  // most of the segment
     process.files->inject(
         {.at_operation = process.files->operations() + 2, .kind = DiskFault::Kind::sync_error});
-    ASSERT_FALSE(process.log.write({.entries = commands(4, 1, 10)}));
+    ASSERT_FALSE(process.log.write({.entries = test_commands(4, 1, 10)}));
   }
-  disk->options().capacity_bytes = disk->bytes_used() + kBlock;
+  disk->options().capacity_bytes = disk->bytes_used() + kDiskBlock;
   ASSERT_FALSE(Process(disk).opened);
-  EXPECT_FALSE(*SimFileSystem(disk).exists(kDirectory + "/tail.copy"));
+  EXPECT_FALSE(*SimFileSystem(disk).exists(kWalDirectory + "/tail.copy"));
   disk->options().capacity_bytes = UINT64_MAX;
   Process process(disk);
   ASSERT_TRUE(process.opened);
@@ -320,7 +323,7 @@ TEST(Wal, UsesAPreparedSegmentWithoutFillingIt) {
   prepare_all(process.log);
   EXPECT_EQ(spares_on(disk), 1U);
   const std::uint64_t operations = process.files->operations();
-  ASSERT_TRUE(process.log.write({.entries = commands(kBatchesInSegment + 1, 1, 10)}));
+  ASSERT_TRUE(process.log.write({.entries = test_commands(kBatchesInSegment + 1, 1, 10)}));
   // Seal and sync, header and sync, rename, sync of the directory; then batch and sync.
   EXPECT_EQ(process.files->operations() - operations, 8U);
   EXPECT_EQ(process.log.counters().rolls_unprepared, 0U);
@@ -329,9 +332,9 @@ TEST(Wal, UsesAPreparedSegmentWithoutFillingIt) {
 TEST(Wal, WritesAnOversizedBatchToItsOwnSegment) {
   const auto disk = new_disk();
   Process process(disk);
-  const EntryView large = commands(1, 2, 60'000);
+  const EntryView large = test_commands(1, 2, 60'000);
   ASSERT_TRUE(process.log.write({.entries = large}));
-  ASSERT_TRUE(process.log.write({.entries = commands(3, 1, 10)}));
+  ASSERT_TRUE(process.log.write({.entries = test_commands(3, 1, 10)}));
   EXPECT_EQ(process.log.counters().oversized, 1U);
   EXPECT_EQ(process.log.read({LogIndex{1}, LogIndex{2}}, SIZE_MAX).value(), large);
   const std::string own = segments_on(disk).at(1);
@@ -348,28 +351,28 @@ TEST(Wal, WritesAnOversizedBatchToItsOwnSegment) {
 // the batch that open() has reported.
 TEST(Wal, CompletesTheLastBlockBeforeItReportsTheBatch) {
   const auto disk = std::make_shared<SimDisk>(
-      testing::SimDiskOptions{.sector_bytes = kBlock, .keep_versions = true}, 1);
+      testing::SimDiskOptions{.sector_bytes = kDiskBlock, .keep_versions = true}, 1);
   {
     Process process(disk);
-    ASSERT_TRUE(process.log.write({.entries = commands(1, 1, 100)}));
+    ASSERT_TRUE(process.log.write({.entries = test_commands(1, 1, 100)}));
     bool renamed = false;
     process.files->set_on_change([&](const testing::DiskOperation& operation) {
       if (renamed) process.files->crash();
       renamed = operation.what == std::string("rename");
     });
-    ASSERT_FALSE(process.log.write({.entries = commands(2, 1, 70'000)}));
+    ASSERT_FALSE(process.log.write({.entries = test_commands(2, 1, 70'000)}));
     process.files->set_on_change(nullptr);
   }
   {
     Process process(disk);
     ASSERT_EQ(segments_on(disk).size(), 2U);
-    process.files->crash_after(1, kBlock / 2);
-    ASSERT_FALSE(process.log.write({.entries = commands(2, 1, 100)}));
+    process.files->crash_after(1, kDiskBlock / 2);
+    ASSERT_FALSE(process.log.write({.entries = test_commands(2, 1, 100)}));
   }
   Process process(disk);
   ASSERT_EQ(process.opened->log.entries.last, LogIndex{2});
   process.files->crash_at_next(SimFileSystem::Moment::before_sync);
-  ASSERT_FALSE(process.log.write({.entries = commands(3, 1, 100)}));
+  ASSERT_FALSE(process.log.write({.entries = test_commands(3, 1, 100)}));
 
   const testing::PowerCuts cuts(*disk);
   ASSERT_FALSE(cuts.unsynced().empty());
@@ -417,28 +420,28 @@ TEST(Wal, RecyclesASegmentWithoutItsFooter) {
   ASSERT_EQ(process.log.counters().footers, 1U);
   ASSERT_TRUE(process.log.truncate_prefix(LogIndex{kBatchesInSegment}));
   prepare_all(process.log);
-  const auto entries = process.files->list(kDirectory);
+  const auto entries = process.files->list(kWalDirectory);
   for (const DirectoryEntry& entry : *entries) {
-    const auto file = process.files->open(kDirectory + "/" + entry.name, OpenMode::read);
+    const auto file = process.files->open(kWalDirectory + "/" + entry.name, OpenMode::read);
     EXPECT_EQ((*file)->size().value(), WalOptions::kSegmentBytesMin) << entry.name;
   }
 }
 
 TEST(Wal, StopsReadingAtTheFirstEntryThatDoesNotFit) {
   Process process(new_disk());
-  EntryView batch = commands(1, 1, 100);
-  batch.append(commands(2, 1, 5000));
+  EntryView batch = test_commands(1, 1, 100);
+  batch.append(test_commands(2, 1, 5000));
   ASSERT_TRUE(process.log.write({.entries = batch}));
-  ASSERT_TRUE(process.log.write({.entries = commands(3, 1, 10)}));
+  ASSERT_TRUE(process.log.write({.entries = test_commands(3, 1, 10)}));
   EXPECT_EQ(process.log.read({LogIndex{1}, LogIndex{3}}, 1000).value().size(), 1U);
 }
 
 TEST(Wal, ReadsWhatFitsButAtLeastOneEntry) {
   Process process(new_disk());
   for (std::uint64_t i = 0; i < 10; ++i) {
-    ASSERT_TRUE(process.log.write({.entries = commands(1 + 5 * i, 5, 100)}));
+    ASSERT_TRUE(process.log.write({.entries = test_commands(1 + 5 * i, 5, 100)}));
   }
-  const std::size_t bytes = commands(1, 1, 100).encoded_bytes();
+  const std::size_t bytes = test_commands(1, 1, 100).encoded_bytes();
   const auto read = [&](std::uint64_t first, std::uint64_t last, std::size_t bytes_max) {
     const auto found = process.log.read({LogIndex{first}, LogIndex{last}}, bytes_max);
     return found ? found->size() : 0;
@@ -457,13 +460,13 @@ TEST(Wal, ReadsWhatFitsButAtLeastOneEntry) {
 
 TEST(Wal, ReadsABatchWhoseEndWasReplaced) {
   Process process(new_disk());
-  ASSERT_TRUE(process.log.write({.entries = commands(1, 10, 100)}));
-  ASSERT_TRUE(
-      process.log.write({.truncate_from = LogIndex{6}, .entries = commands(6, 3, 100, Term{2})}));
+  ASSERT_TRUE(process.log.write({.entries = test_commands(1, 10, 100)}));
+  ASSERT_TRUE(process.log.write(
+      {.truncate_from = LogIndex{6}, .entries = test_commands(6, 3, 100, Term{2})}));
   ASSERT_TRUE(process.log.truncate_prefix(LogIndex{3}));
   const EntryView found = process.log.read({LogIndex{4}, LogIndex{99}}, SIZE_MAX).value();
-  EntryView expected = commands(1, 10, 100).sub({LogIndex{4}, LogIndex{5}});
-  expected.append(commands(6, 3, 100, Term{2}));
+  EntryView expected = test_commands(1, 10, 100).sub({LogIndex{4}, LogIndex{5}});
+  expected.append(test_commands(6, 3, 100, Term{2}));
   EXPECT_EQ(found, expected);
   EXPECT_FALSE(process.log.read({LogIndex{3}, LogIndex{5}}, SIZE_MAX));
 }
@@ -473,7 +476,7 @@ TEST(Wal, AcceptsChangedSegmentAndBlockSizes) {
   LogModel model;
   LogWorkload workload({}, 7);
   for (const std::uint64_t factor : {1U, 4U, 2U, 1U}) {
-    disk->options().block_bytes = factor * kBlock;
+    disk->options().block_bytes = factor * kDiskBlock;
     Process process(disk, factor, factor * WalOptions::kSegmentBytesMin);
     ASSERT_TRUE(process.opened) << to_string(process.opened.error());
     ASSERT_EQ(*process.opened, model.summary());

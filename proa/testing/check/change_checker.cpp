@@ -7,18 +7,18 @@
 namespace proa::testing {
 namespace {
 
-using Kind = Change::Kind;
+using KindOfChange = Change::Kind;
 
 bool shows(const Configuration& configuration, const Change& change) {
   const ServerId& id = change.server.id;
   switch (change.kind) {
-    case Kind::add_voter:
+    case KindOfChange::add_voter:
       return configuration.has_vote(id);
-    case Kind::add_nonvoter:  // a voter keeps its vote
+    case KindOfChange::add_nonvoter:  // a voter keeps its vote
       return configuration.is_member(id);
-    case Kind::demote_voter:
+    case KindOfChange::demote_voter:
       return !configuration.has_vote(id);
-    case Kind::remove_server:
+    case KindOfChange::remove_server:
       return !configuration.is_member(id);
   }
   return false;
@@ -103,7 +103,7 @@ std::optional<std::string> ChangeChecker::wrong_order(std::size_t call) const {
 bool ChangeChecker::Call::may_have(Effect effect, LogIndex at) const {
   constexpr std::array kEffects{Effect::gets_vote, Effect::joins, Effect::loses_vote,
                                 Effect::leaves};
-  const bool is_first_half = change.kind == Kind::add_voter && effect == Effect::joins;
+  const bool is_first_half = change.kind == KindOfChange::add_voter && effect == Effect::joins;
   if (at <= after) return false;
   if (!is_first_half && effect != kEffects.at(static_cast<std::size_t>(change.kind))) return false;
   if (!result) return true;

@@ -7,7 +7,7 @@
 namespace proa::testing {
 namespace {
 
-constexpr std::size_t kReadBytes = std::size_t{1} << 20;
+constexpr std::size_t kCheckedReadBytes = std::size_t{1} << 20;
 constexpr std::uint64_t kEntriesCompared = 256;
 
 /// A stable store as it will be after set(values).
@@ -37,8 +37,8 @@ Result<ShadowLog> read_end(const LogStore& store, const EntriesSummary& summary,
   const LogIndex begin{range.last.value - std::min(range.size(), kEntriesCompared)};
   log.restart_after({.term = {}, .index = std::max(begin, previous(range.first))});
   while (log.last() < range.last) {
-    const Result<EntryView> part =
-        driver::read_entries(store, {.first = next(log.last()), .last = range.last}, kReadBytes);
+    const Result<EntryView> part = driver::read_entries(
+        store, {.first = next(log.last()), .last = range.last}, kCheckedReadBytes);
     if (!part && is_corrupted && part.error().code == Errc::corrupt) {
       // The server must detect it when it reads this part.
       log.restart_after({.term = summary.term_starts.back().term, .index = range.last});

@@ -17,24 +17,24 @@ struct TermOfRequest {
   Term operator()(const TimeoutNowRequest&) const { return {}; }
 };
 
-struct Verdict {
+struct AnswerVerdict {
   bool accepted = false;
   bool mismatch = false;
   Term term = {};  ///< of the replying server
 };
 
 struct VerdictOf {
-  Verdict operator()(const AppendEntriesReply& r) const {
+  AnswerVerdict operator()(const AppendEntriesReply& r) const {
     return {.accepted = r.success, .mismatch = r.no_retry_backoff, .term = r.term};
   }
-  Verdict operator()(const RequestVoteReply& r) const {
+  AnswerVerdict operator()(const RequestVoteReply& r) const {
     return {.accepted = r.granted, .term = r.term};
   }
-  Verdict operator()(const RequestPreVoteReply& r) const {
+  AnswerVerdict operator()(const RequestPreVoteReply& r) const {
     return {.accepted = r.granted, .term = r.term};
   }
-  Verdict operator()(const TimeoutNowReply&) const { return {.accepted = true}; }
-  Verdict operator()(const InstallSnapshotReply& r) const {
+  AnswerVerdict operator()(const TimeoutNowReply&) const { return {.accepted = true}; }
+  AnswerVerdict operator()(const InstallSnapshotReply& r) const {
     return {.accepted = r.success, .term = r.term};
   }
 };
@@ -157,7 +157,7 @@ Answer answer_of(const Request& request, const Result<Reply>& reply) {
 
 Answer answer_to(Term asked_in, const Result<Reply>& reply) {
   if (!reply) return Answer::failed;
-  const Verdict verdict = std::visit(VerdictOf{}, *reply);
+  const AnswerVerdict verdict = std::visit(VerdictOf{}, *reply);
   if (verdict.accepted) return Answer::accepted;
   if (asked_in < verdict.term) return Answer::old_term;
   return verdict.mismatch ? Answer::mismatch : Answer::refused;

@@ -7,7 +7,7 @@ namespace proa::testing {
 namespace {
 
 constexpr std::size_t kDrawnMax = 14;
-constexpr std::size_t kColumns = 3;  // between two times
+constexpr std::size_t kColumnsPerTime = 3;  // between two times
 
 std::string in_quotes(const Value& value) { return value ? "'" + *value + "'" : "nothing"; }
 
@@ -38,14 +38,14 @@ Columns columns_of(const Unexplained& unexplained, const std::vector<std::size_t
   std::size_t column = 0;
   for (auto& [at, place] : columns) {
     place = column;
-    column += kColumns;
+    column += kColumnsPerTime;
   }
   return columns;
 }
 
 /// `   |-----|   `, or `   |.....` if the operation has no answer.
 std::string bar_of(const Operation& operation, const Columns& columns) {
-  const std::size_t width = columns.size() * kColumns;
+  const std::size_t width = columns.size() * kColumnsPerTime;
   std::string bar(width, ' ');
   const std::size_t from = columns.at(operation.called);
   const std::size_t until = operation.answered ? columns.at(*operation.answered) : width;

@@ -8,15 +8,15 @@
 namespace proa::testing {
 namespace {
 
-std::string text_of(const std::optional<Candidate>& vote) {
+std::string described(const std::optional<Candidate>& vote) {
   return vote ? vote->id.value : std::string("no server");
 }
 
-std::string text_of(const HardState& state) {
-  return "term " + to_string(state.term) + ", vote for " + text_of(state.vote);
+std::string described(const HardState& state) {
+  return "term " + to_string(state.term) + ", vote for " + described(state.vote);
 }
 
-std::string text_of(LogIndex index, const EntryFacts& facts) {
+std::string described(LogIndex index, const EntryFacts& facts) {
   return to_string(LogPosition{.term = facts.term, .index = index}) + " (" + to_string(facts.kind) +
          ", hash " + std::to_string(facts.hash) + ")";
 }
@@ -91,11 +91,11 @@ void Invariants::entry_seen(const ServerShadow& at, LogIndex index, Term prev_te
   for (const KnownEntry& known : all) {
     if (known.facts.term != facts.term) continue;
     if (known.facts != facts) {
-      violated("log matching: " + at.id.value + " holds " + text_of(index, facts) +
-               ", elsewhere it is " + text_of(index, known.facts));
+      violated("log matching: " + at.id.value + " holds " + described(index, facts) +
+               ", elsewhere it is " + described(index, known.facts));
     }
     if (known.prev_term != prev_term) {
-      violated("log matching: before " + text_of(index, facts) + " " + at.id.value +
+      violated("log matching: before " + described(index, facts) + " " + at.id.value +
                " holds an entry of term " + to_string(prev_term) + ", elsewhere it is of term " +
                to_string(known.prev_term));
     }
@@ -165,7 +165,7 @@ void Invariants::log_read(std::size_t server, const EntryView& entries) {
     const EntryFacts read = facts_of(entry);
     if (written == nullptr || *written == read) return;
     violated("corruption is never silent: the log of " + at.id.value + " gives " +
-             text_of(entry.index, read) + ", written was " + text_of(entry.index, *written));
+             described(entry.index, read) + ", written was " + described(entry.index, *written));
   });
 }
 
@@ -188,12 +188,12 @@ void Invariants::log_write_begins(std::size_t server, const LogBatch& batch) {
     batch.entries.for_each([&](const Entry& entry) {
       if (entry.term == at.led) return;
       violated("a leader stamps its own term: " + at.id.value + " leads in " + to_string(at.led) +
-               " and appends " + text_of(entry.index, facts_of(entry)));
+               " and appends " + described(entry.index, facts_of(entry)));
     });
   }
   if (at.hard_state.term < batch.entries.back().term) {
     violated("the term before its entries: " + at.id.value + " writes an entry of term " +
-             to_string(batch.entries.back().term) + ", durable is " + text_of(at.hard_state));
+             to_string(batch.entries.back().term) + ", durable is " + described(at.hard_state));
   }
 }
 
@@ -220,7 +220,7 @@ void Invariants::check_truncated(const ServerShadow& at, const LogBatch& batch,
       batch.entries.empty() ? last_committed() : committed_before(next(batch.entries.back().term));
   for (LogIndex i = *batch.truncate_from; i <= at.log.last() && i <= binding; i = next(i)) {
     if (*at.log.find(i) != *committed(i)) break;
-    violated("committed entries: " + where + ", but " + text_of(i, *committed(i)) +
+    violated("committed entries: " + where + ", but " + described(i, *committed(i)) +
              " is committed since term " + to_string(committed_in_[i.value - 1]));
   }
 }
@@ -255,8 +255,8 @@ void Invariants::prefix_truncated(std::size_t server, LogIndex last_removed) {
 void Invariants::hard_state_opened(std::size_t server, const HardState& found) {
   ServerShadow& at = shadows_[server];
   if (found != at.hard_state && found != at.hard_state_in_flight) {
-    violated("durability: " + at.id.value + " came back with " + text_of(found) +
-             ", confirmed durable was " + text_of(at.hard_state));
+    violated("durability: " + at.id.value + " came back with " + described(found) +
+             ", confirmed durable was " + described(at.hard_state));
   }
   if (at.hard_state_in_flight && at.hard_state_in_flight != at.hard_state) {
     coverage_.happened(found == at.hard_state ? Sometimes::vote_lost_in_crash
@@ -270,13 +270,13 @@ void Invariants::hard_state_write_begins(std::size_t server, const HardState& ha
   ServerShadow& at = shadows_[server];
   at.hard_state_in_flight = hard_state;
   if (hard_state.term < at.hard_state.term) {
-    violated("the term only grows: " + at.id.value + " saves " + text_of(hard_state) + " after " +
-             text_of(at.hard_state));
+    violated("the term only grows: " + at.id.value + " saves " + described(hard_state) + " after " +
+             described(at.hard_state));
   }
   if (hard_state.term == at.hard_state.term && at.hard_state.vote &&
       hard_state.vote != at.hard_state.vote) {
-    violated("one vote in a term: " + at.id.value + " saves " + text_of(hard_state) + " after " +
-             text_of(at.hard_state));
+    violated("one vote in a term: " + at.id.value + " saves " + described(hard_state) + " after " +
+             described(at.hard_state));
   }
 }
 

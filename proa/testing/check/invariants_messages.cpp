@@ -19,7 +19,7 @@ Term term_of(const Reply& reply) {
   return std::visit(Visitor{}, reply);
 }
 
-std::string text_of(const HardState& state) {
+std::string term_and_vote(const HardState& state) {
   return "term " + to_string(state.term) + ", vote for " +
          (state.vote ? state.vote->id.value : std::string("no server"));
 }
@@ -66,7 +66,7 @@ void Invariants::leads(ServerShadow& leader, Term term) {
   if (leader.hard_state.term != term || !leader.hard_state.vote ||
       leader.hard_state.vote->id != leader.id) {
     violated("persist before speak: " + leader.id.value + " leads in term " + to_string(term) +
-             ", durable is " + text_of(leader.hard_state));
+             ", durable is " + term_and_vote(leader.hard_state));
   }
   // Leader completeness (paper §5.4). Because of log matching the last committed entry is enough.
   const LogIndex last = committed_before(term);
@@ -101,7 +101,7 @@ void Invariants::sends_vote_request(ServerShadow& from, const RequestVoteRequest
   const HardState& durable = from.hard_state;
   if (durable.term == request.term && durable.vote && durable.vote->id == from.id) return;
   violated("persist before speak: " + from.id.value + " asks for votes in term " +
-           to_string(request.term) + ", durable is " + text_of(durable));
+           to_string(request.term) + ", durable is " + term_and_vote(durable));
 }
 
 bool Invariants::is_own_address(const ServerAddress& address) const {
@@ -126,7 +126,7 @@ void Invariants::answers(std::size_t server, const Request& request, const Reply
   check_may_send(from);
   if (term_of(reply) > from.hard_state.term) {
     violated("persist before speak: " + from.id.value + " answers in term " +
-             to_string(term_of(reply)) + ", durable is " + text_of(from.hard_state));
+             to_string(term_of(reply)) + ", durable is " + term_and_vote(from.hard_state));
   }
   if (const auto* append = std::get_if<AppendEntriesReply>(&reply)) {
     const auto* asked = std::get_if<AppendEntriesRequest>(&request);
@@ -167,7 +167,8 @@ void Invariants::grants(const ServerShadow& from, const RequestVoteRequest& requ
   }
   violated("persist before speak: " + from.id.value + " grants its vote of term " +
            to_string(request.term) + " to " + request.candidate.id.value +
-           " in an answer of term " + to_string(reply_term) + ", durable is " + text_of(durable));
+           " in an answer of term " + to_string(reply_term) + ", durable is " +
+           term_and_vote(durable));
 }
 
 /// The entry at an index that `at` is the first to commit.

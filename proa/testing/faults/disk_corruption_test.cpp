@@ -14,7 +14,7 @@
 namespace proa::testing {
 namespace {
 
-constexpr std::uint64_t kSeeds = 300;
+constexpr std::uint64_t kCorruptionSeeds = 300;
 
 constexpr SimDiskOptions kKeepsOlder{.keeps_older = true};
 
@@ -138,7 +138,7 @@ TEST(SimDisk, CanReturnTheContentBeforeTheLatestDurableWrite) {
 }
 
 TEST(SimDisk, ReturnsNothingOlderThanTheContentThatAPowerCutReplaced) {
-  for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < kCorruptionSeeds; ++seed) {
     const auto disk = std::make_shared<SimDisk>(kKeepsOlder, seed);
     {
       SimFileSystem files{disk};
@@ -171,7 +171,7 @@ TEST(SimDisk, KeepsNoOldContentByDefault) {
 TEST(DiskCorruption, OfALogIsDetectedOrHasNoEffect) {
   std::uint64_t found = 0;
   std::uint64_t repaired = 0;
-  for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < kCorruptionSeeds; ++seed) {
     const auto disk = disk_with_log(20);  // in two segments, the first without a footer
     Choices random{seed};
     const std::vector<DiskPlace> places = log_at_rest(*disk, "wal");
@@ -186,13 +186,13 @@ TEST(DiskCorruption, OfALogIsDetectedOrHasNoEffect) {
     EXPECT_EQ(opened->log.entries.last, LogIndex{20}) << seed;
     if (!disk->is_damaged()) ++repaired;
   }
-  EXPECT_GT(found, kSeeds / 10);
+  EXPECT_GT(found, kCorruptionSeeds / 10);
   EXPECT_GT(repaired, 0U);
 }
 
 TEST(DiskCorruption, OfASnapshotIsDetectedWhenItIsListedOrOpened) {
   std::uint64_t found = 0;
-  for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < kCorruptionSeeds; ++seed) {
     const auto disk = std::make_shared<SimDisk>(SimDiskOptions{}, 1);
     FileSnapshotStore snapshots(std::make_shared<SimFileSystem>(disk), "state", {});
     ASSERT_TRUE(snapshots.open());
@@ -208,12 +208,12 @@ TEST(DiskCorruption, OfASnapshotIsDetectedWhenItIsListedOrOpened) {
     ASSERT_TRUE(listed);
     if (listed->empty() || !snapshots.open(listed->front().id)) ++found;
   }
-  EXPECT_GT(found, kSeeds * 9 / 10);
+  EXPECT_GT(found, kCorruptionSeeds * 9 / 10);
 }
 
 TEST(DiskCorruption, ByAMisdirectedWriteIsDetectedOrHasNoEffect) {
   std::uint64_t found = 0;
-  for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < kCorruptionSeeds; ++seed) {
     const auto disk = disk_with_log(20);
     Choices random{seed};
     const std::vector<DiskPlace> places = log_at_rest(*disk, "wal");
@@ -228,7 +228,7 @@ TEST(DiskCorruption, ByAMisdirectedWriteIsDetectedOrHasNoEffect) {
       ++found;
     }
   }
-  EXPECT_GT(found, kSeeds / 10);
+  EXPECT_GT(found, kCorruptionSeeds / 10);
 }
 
 /// Results of opening logs with one stale place.
@@ -238,7 +238,7 @@ struct StaleLogs {
 };
 StaleLogs open_stale_logs(const std::function<std::shared_ptr<SimDisk>()>& make, LogIndex last) {
   StaleLogs logs;
-  for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < kCorruptionSeeds; ++seed) {
     const auto disk = make();
     Choices random{seed};
     const std::vector<DiskPlace> places = log_at_rest(*disk, "wal");
@@ -258,20 +258,20 @@ StaleLogs open_stale_logs(const std::function<std::shared_ptr<SimDisk>()>& make,
 TEST(DiskCorruption, ByAStaleReadOfALogIsDetectedOrHasNoEffect) {
   const StaleLogs logs =
       open_stale_logs([] { return disk_with_log(20, kKeepsOlder); }, LogIndex{20});
-  EXPECT_GT(logs.found, kSeeds / 10);
-  EXPECT_GT(logs.repaired, kSeeds / 50);
+  EXPECT_GT(logs.found, kCorruptionSeeds / 10);
+  EXPECT_GT(logs.repaired, kCorruptionSeeds / 50);
 }
 
 // Here an old block is a whole batch or a header of the segment that the file was before.
 TEST(DiskCorruption, ByAStaleReadOfARecycledSegmentIsDetectedOrHasNoEffect) {
   const StaleLogs logs = open_stale_logs([] { return disk_with_recycled_log(20); }, LogIndex{60});
-  EXPECT_GT(logs.found, kSeeds / 10);
-  EXPECT_GT(logs.repaired, kSeeds / 50);
+  EXPECT_GT(logs.found, kCorruptionSeeds / 10);
+  EXPECT_GT(logs.repaired, kCorruptionSeeds / 50);
 }
 
 TEST(DiskCorruption, OfOneCopyOfTermAndVoteIsRepairedFromTheOther) {
   std::array<std::uint64_t, 2> stale = {};
-  for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < kCorruptionSeeds; ++seed) {
     const auto disk = std::make_shared<SimDisk>(kKeepsOlder, 1);
     const auto files = std::make_shared<SimFileSystem>(disk);
     FileStableStore before(files, "stable");
@@ -291,12 +291,12 @@ TEST(DiskCorruption, OfOneCopyOfTermAndVoteIsRepairedFromTheOther) {
     EXPECT_EQ(text_of(*after.get("term").value()), "3") << seed;
     EXPECT_FALSE(disk->is_damaged());
   }
-  EXPECT_GT(stale[0], kSeeds / 4);
-  EXPECT_GT(stale[1], kSeeds / 4);
+  EXPECT_GT(stale[0], kCorruptionSeeds / 4);
+  EXPECT_GT(stale[1], kCorruptionSeeds / 4);
 }
 
 TEST(DiskCorruption, ByAStaleReadOfASnapshotIsDetectedWhenItIsListedOrOpened) {
-  for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+  for (std::uint64_t seed = 0; seed < kCorruptionSeeds; ++seed) {
     const auto disk = std::make_shared<SimDisk>(kKeepsOlder, 1);
     FileSnapshotStore snapshots(std::make_shared<SimFileSystem>(disk), "state", {});
     ASSERT_TRUE(snapshots.open());

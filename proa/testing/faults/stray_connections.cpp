@@ -10,7 +10,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint32_t kStraysTag = 0xd000000;
-constexpr Duration kLastsMax = 2s;
+constexpr Duration kStrayLastsMax = 2s;
 constexpr Duration kOld = 1min;
 
 std::array<std::uint64_t, 2> weights(bool works) { return {0, works ? 1U : 0U}; }
@@ -36,7 +36,7 @@ StrayConnections::StrayConnections(SimCluster& cluster, const StrayOptions& opti
 
 void StrayConnections::inject(std::size_t /*fault*/, bool enabled) {
   const std::uint64_t number = random_.below(SimStreams::kBeginningsMax);
-  const Duration lasts = random_.up_to(kLastsMax);
+  const Duration lasts = random_.up_to(kStrayLastsMax);
   const auto& beginnings = cluster_.streams().beginnings();
   if (!enabled || beginnings.empty()) return;
   // A copy, because the newest may still grow and the oldest may be replaced.

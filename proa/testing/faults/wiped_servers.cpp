@@ -9,9 +9,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint32_t kWipesTag = 0xF000000;
-constexpr std::size_t kVotersMin = 3;
+constexpr std::size_t kVotersToWipeOne = 3;
 
-std::array<std::uint64_t, 2> weights(bool works) { return {0, works ? 1U : 0U}; }
+std::array<std::uint64_t, 2> wipe_weights(bool works) { return {0, works ? 1U : 0U}; }
 
 }  // namespace
 
@@ -24,10 +24,11 @@ WipeOptions draw_wipes(Choices& random) {
 }
 
 WipedServers::WipedServers(SimCluster& cluster, const WipeOptions& options, Choices choices)
-    : PeriodicInjector(
-          cluster,
-          {.weights = weights(options.works), .pause_max = options.pause_max, .tag = kWipesTag},
-          std::move(choices)),
+    : PeriodicInjector(cluster,
+                       {.weights = wipe_weights(options.works),
+                        .pause_max = options.pause_max,
+                        .tag = kWipesTag},
+                       std::move(choices)),
       may_vote_at_once_(cluster.options().config.vote_before_configuration) {}
 
 /// Removes a member, or wipes a server that is none and adds it again.
@@ -73,7 +74,7 @@ bool WipedServers::may_remove(std::size_t leader, std::size_t server) const {
   for (std::size_t other = 0; other < cluster_.size(); ++other) {
     if (other != server && latest.has_vote(cluster_.server(other).id)) ++left;
   }
-  return latest.voters() > kVotersMin && 2 * left > latest.voters() - 1;
+  return latest.voters() > kVotersToWipeOne && 2 * left > latest.voters() - 1;
 }
 
 /// Its removal is committed, and no server has a configuration any more in which it votes. With two

@@ -6,9 +6,6 @@
 namespace proa::testing {
 namespace {
 
-constexpr std::int64_t kNanosecondsPerMicrosecond = 1000;
-constexpr std::int64_t kMicrosecondsPerSecond = 1'000'000;
-
 const char* mark_of(Happening what) {
   static constexpr auto kMarks =
       std::to_array<const char*>({"->", "<-", "=>", "<=", "starts", "CRASH", "follows", "campaigns",
@@ -161,13 +158,16 @@ void Journal::ended(std::size_t server, const char* how) {
   add(Happening::crashes, server, how);
 }
 
+std::string seconds_text(Instant at) {
+  const auto us = std::chrono::duration_cast<std::chrono::microseconds>(at.since_start).count();
+  return std::format("{}.{:06}", us / 1'000'000, us % 1'000'000);
+}
+
 std::string to_string(const JournalEvent& event) {
   constexpr int kWhoColumns = 14;
-  const std::int64_t us = event.at.since_start.count() / kNanosecondsPerMicrosecond;
   std::string who = name_of(event.server) + " " + mark_of(event.what);
   if (event.peer != kNoServer) who += " " + name_of(event.peer);
-  return std::format("{:5}.{:06}  {:{}} {}", us / kMicrosecondsPerSecond,
-                     us % kMicrosecondsPerSecond, who, kWhoColumns, event.text);
+  return std::format("{:>12}  {:{}} {}", seconds_text(event.at), who, kWhoColumns, event.text);
 }
 
 }  // namespace proa::testing

@@ -97,4 +97,6 @@ std::string describe(const Result<Reply>& reply);
 std::string describe(const LogBatch& batch);
 std::string describe(const HardState& state);
 
+std::string seconds_text(Instant at);  ///< "1.250000"
+
 }  // namespace proa::testing

@@ -38,13 +38,6 @@ const char* class_of(ServerState state) {
   return kClasses[static_cast<std::size_t>(state)];
 }
 
-std::string time_text(Instant at) {
-  constexpr std::int64_t kNanosecondsPerMicrosecond = 1000;
-  constexpr std::int64_t kMicrosecondsPerSecond = 1'000'000;
-  const std::int64_t us = at.since_start.count() / kNanosecondsPerMicrosecond;
-  return std::format("{}.{:06}", us / kMicrosecondsPerSecond, us % kMicrosecondsPerSecond);
-}
-
 std::string shortened(const std::string& text) {
   return text.size() <= kTextMax ? text : text.substr(0, kTextMax) + "...";
 }
@@ -128,7 +121,7 @@ class Picture {
   void draw_event(std::size_t row) {
     const JournalEvent& event = events_[row];
     const int y = y_of(row);
-    svg_.text({8, y + 4}, time_text(event.at), "class=\"time\"");
+    svg_.text({8, y + 4}, seconds_text(event.at), "class=\"time\"");
     if (event.what == Happening::violation) return draw_across(y, event.text, "broken");
     if (!has_lane(event.server)) return draw_across(y, shortened(event.text), "fault");
     const int x = x_of(event.server);

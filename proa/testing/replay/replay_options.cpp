@@ -15,7 +15,7 @@ constexpr char kShrink[] = "PROA_SHRINK";
 constexpr char kTape[] = "PROA_TAPE";
 constexpr char kTrace[] = "PROA_TRACE";
 
-std::string in_quotes(const std::string& word) {
+std::string shell_word(const std::string& word) {
   const bool is_plain = word.find_first_of(" \t\"'$&*?;<>()|\\`!#~{}[]") == std::string::npos;
   if (is_plain && !word.empty()) return word;
   std::string text = "'";
@@ -35,7 +35,7 @@ std::string command_line() {
       word += static_cast<char>(letter);
       continue;
     }
-    text += " " + in_quotes(word);
+    text += " " + shell_word(word);
     word.clear();
   }
   return text.empty() ? " <this program>" : text;
@@ -75,7 +75,7 @@ std::string replay_command(std::uint64_t seed) {
 }
 
 std::string replay_command(const std::string& tape) {
-  return std::string{kTape} + "=" + in_quotes(tape) + command_line();
+  return std::string{kTape} + "=" + shell_word(tape) + command_line();
 }
 
 }  // namespace proa::testing

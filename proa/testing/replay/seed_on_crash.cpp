@@ -18,7 +18,7 @@ constexpr std::array kSignals{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
 
 // Global, because a handler gets no arguments of ours.
 std::array<struct sigaction, kSignals.size()> earlier_handlers = {};
-std::string_view command_line;  ///< with a blank before it
+std::string_view crash_command_line;  ///< with a blank before it
 volatile std::uint64_t running_seed = 0;
 volatile std::sig_atomic_t is_running = 0;
 
@@ -35,7 +35,7 @@ void on_crash(int number, siginfo_t* info, void* /*context*/) {
         std::to_chars(digits.data(), digits.data() + digits.size(), +running_seed).ptr;
     print("  replay: PROA_SEED=");
     print({digits.data(), end});
-    print(command_line);
+    print(crash_command_line);
     print("\n");
   }
   const auto which =
@@ -46,7 +46,7 @@ void on_crash(int number, siginfo_t* info, void* /*context*/) {
 
 bool install_handlers() {
   static const auto* const kCommand = new std::string{replay_command(std::uint64_t{0})};
-  command_line = std::string_view{*kCommand}.substr(kCommand->find(' '));
+  crash_command_line = std::string_view{*kCommand}.substr(kCommand->find(' '));
   struct sigaction handler = {};
   handler.sa_sigaction = &on_crash;
   handler.sa_flags = SA_SIGINFO | SA_ONSTACK;

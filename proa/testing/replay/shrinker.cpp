@@ -114,8 +114,9 @@ bool Shrinker::attempt(const Tape& candidate) {
 void Shrinker::tell(const char* pass) const {
   if (!options_.tell) return;
   options_.tell(std::string(pass) + ": " + std::to_string(best_size_.spans) + " spans, " +
-                std::to_string(best_size_.values) + " values, " + to_string(best_size_.simulated) +
-                " simulated, " + std::to_string(attempts_) + " attempts");
+                std::to_string(best_size_.values) + " values, " +
+                proa::to_string(best_size_.simulated) + " simulated, " + std::to_string(attempts_) +
+                " attempts");
 }
 
 void Shrinker::clear_queues() {

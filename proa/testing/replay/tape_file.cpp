@@ -8,36 +8,30 @@
 #include <optional>
 
 #include "proa/base/assert.hpp"
+#include "proa/testing/replay/journal.hpp"
 
 namespace proa::testing {
 namespace {
 
 constexpr std::string_view kFirstLine = "proa tape 1";
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-constexpr std::int64_t kNanosecondsPerMicrosecond = 1000;
-constexpr std::int64_t kMicrosecondsPerSecond = 1'000'000;
 constexpr std::size_t kColumns = 5;
-
-std::string time_text(Instant at) {
-  const std::int64_t us = at.since_start.count() / kNanosecondsPerMicrosecond;
-  return std::format("{:4}.{:06}", us / kMicrosecondsPerSecond, us % kMicrosecondsPerSecond);
-}
 
 std::string in_one_line(std::string text) {
   std::ranges::replace(text, '\n', ' ');
   return text;
 }
 
-struct Line {
+struct TapeLine {
   Instant at = {};
   std::size_t queue = 0;
   std::size_t place = 0;
-  friend auto operator<=>(const Line&, const Line&) = default;
+  friend auto operator<=>(const TapeLine&, const TapeLine&) = default;
 };
 
 /// Sorted by time, then by queue and place.
-std::vector<Line> lines_of(const Tape& tape) {
-  std::vector<Line> lines;
+std::vector<TapeLine> lines_of(const Tape& tape) {
+  std::vector<TapeLine> lines;
   for (std::size_t queue = 0; queue < tape.queues.size(); ++queue) {
     const auto& spans = tape.queues[queue].spans;
     for (std::size_t place = 0; place < spans.size(); ++place) {
@@ -170,10 +164,11 @@ std::string to_text(const TapeFile& file) {
   text += "\nseed " + std::to_string(file.seed) + "\n";
   if (!file.mutant.empty()) text += "mutant " + file.mutant + "\n";
   if (!file.rule.empty()) text += "rule " + in_one_line(file.rule) + "\n";
-  for (const Line& line : lines_of(file.tape)) {
+  for (const TapeLine& line : lines_of(file.tape)) {
     const TapeQueue& queue = file.tape.queues[line.queue];
     const TapeSpan& span = queue.spans[line.place];
-    text += time_text(line.at) + " | " + queue.name + " | " + std::to_string(line.place) + " |";
+    text += std::format("{:>11}", seconds_text(line.at)) + " | " + queue.name + " | " +
+            std::to_string(line.place) + " |";
     for (const std::uint64_t value : span.values)
       text += " " + std::to_string(value);
     if (span.note != 0) text += " | " + in_one_line(file.tape.notes[span.note]);

@@ -83,11 +83,6 @@ class Sector {
   std::uint64_t end_;
 };
 
-void apply(SimDirectory::Names& names, const SimDirectory::Change& change) {
-  if (!change.from.empty()) names.erase(change.from);
-  if (!change.to.empty()) names[change.to] = change.node;
-}
-
 }  // namespace
 
 /// Every directory and file that may exist after a power cut, each once, in an order that depends
@@ -161,7 +156,7 @@ class PowerCuts::Walk {
     for (const SimDirectory::Change& change : directory.pending) {
       const std::uint8_t fate = next_fate();
       if (fate == kSurvives && !is_lost(change.from) && !is_lost(change.to)) {
-        apply(directory.medium, change);
+        apply_change(directory.medium, change);
         continue;
       }
       if (!change.from.empty()) lost.push_back(change.from);

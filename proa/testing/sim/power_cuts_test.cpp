@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kSector = 512;
 
-std::shared_ptr<SimDisk> new_disk() {
+std::shared_ptr<SimDisk> versioned_disk() {
   return std::make_shared<SimDisk>(SimDiskOptions{.sector_bytes = kSector, .keep_versions = true},
                                    1);
 }
@@ -51,7 +51,7 @@ std::multiset<std::string> contents(const PowerCuts& cuts, const std::string& pa
 }
 
 TEST(PowerCuts, HaveOneOutcomeWhereEverythingIsSynced) {
-  const auto disk = new_disk();
+  const auto disk = versioned_disk();
   SimFileSystem files{disk};
   write(files, "/a", "durable");
   sync(files, "/a");
@@ -61,7 +61,7 @@ TEST(PowerCuts, HaveOneOutcomeWhereEverythingIsSynced) {
 }
 
 TEST(PowerCuts, LoseKeepTearOrRandomizeASector) {
-  const auto disk = new_disk();
+  const auto disk = versioned_disk();
   SimFileSystem files{disk};
   write(files, "/a", "..abcd");
   sync(files, "/a");
@@ -75,7 +75,7 @@ TEST(PowerCuts, LoseKeepTearOrRandomizeASector) {
 }
 
 TEST(PowerCuts, ReportASectorWhoseBytesStayTheSame) {
-  const auto disk = new_disk();
+  const auto disk = versioned_disk();
   SimFileSystem files{disk};
   write(files, "/a", std::string(2 * kSector, 'o'));
   sync(files, "/a");
@@ -87,7 +87,7 @@ TEST(PowerCuts, ReportASectorWhoseBytesStayTheSame) {
 }
 
 TEST(PowerCuts, RestoreTheContentBetweenTwoWrites) {
-  const auto disk = new_disk();
+  const auto disk = versioned_disk();
   SimFileSystem files{disk};
   write(files, "/a", "1");
   sync(files, "/a");
@@ -103,7 +103,7 @@ TEST(PowerCuts, RestoreTheContentBetweenTwoWrites) {
 }
 
 TEST(PowerCuts, KeepALengthWithoutItsBytesOrHalfOfIt) {
-  const auto disk = new_disk();
+  const auto disk = versioned_disk();
   SimFileSystem files{disk};
   write(files, "/a", "");
   sync(files, "/a");
@@ -121,7 +121,7 @@ TEST(PowerCuts, KeepALengthWithoutItsBytesOrHalfOfIt) {
 }
 
 TEST(PowerCuts, DecideEachNameSeparatelyButLoseDependentChanges) {
-  const auto disk = new_disk();
+  const auto disk = versioned_disk();
   SimFileSystem files{disk};
   write(files, "/a", "");
   ASSERT_TRUE(files.rename("/a", "/b"));
@@ -143,7 +143,7 @@ TEST(PowerCuts, DecideEachNameSeparatelyButLoseDependentChanges) {
 }
 
 TEST(PowerCuts, DoNotChangeTheOriginalDisk) {
-  const auto disk = new_disk();
+  const auto disk = versioned_disk();
   SimFileSystem files{disk};
   write(files, "/a", "kept");
   const std::uint64_t before = disk->fingerprint();
@@ -155,7 +155,7 @@ TEST(PowerCuts, DoNotChangeTheOriginalDisk) {
 }
 
 TEST(SimDisk, HasAFingerprintThatTellsPageCacheAndMediumApart) {
-  const auto disk = new_disk();
+  const auto disk = versioned_disk();
   SimFileSystem files{disk};
   write(files, "/a", "old");
   sync(files, "/a");
@@ -172,7 +172,7 @@ TEST(SimDisk, HasAFingerprintThatTellsPageCacheAndMediumApart) {
 }
 
 TEST(SimFileSystem, ReportsEachChangeBeforeItHappens) {
-  const auto disk = new_disk();
+  const auto disk = versioned_disk();
   SimFileSystem files{disk};
   std::vector<std::string> told;
   files.set_on_change([&](const DiskOperation& operation) {
@@ -184,7 +184,7 @@ TEST(SimFileSystem, ReportsEachChangeBeforeItHappens) {
 }
 
 TEST(SimFileSystem, CrashesInAWriteThatPartlyReachesThePageCache) {
-  const auto disk = new_disk();
+  const auto disk = versioned_disk();
   {
     SimFileSystem files{disk};
     auto file = files.open("/a", OpenMode::create);

@@ -122,11 +122,6 @@ class Fingerprint {
   std::uint64_t value_ = 0;
 };
 
-void apply(SimDirectory::Names& names, const SimDirectory::Change& change) {
-  if (!change.from.empty()) names.erase(change.from);
-  if (!change.to.empty()) names[change.to] = change.node;
-}
-
 bool touches(const SimDirectory::Change& change, const std::vector<std::string>& names) {
   return std::any_of(names.begin(), names.end(), [&](const std::string& name) {
     return name == change.from || name == change.to;
@@ -167,7 +162,7 @@ void SimDisk::decide(SimDirectory& directory, PowerCutReport& report) {
   std::vector<std::string> lost;
   for (const SimDirectory::Change& change : directory.pending) {
     if (!touches(change, lost) && !random_.percent(50)) {
-      apply(directory.medium, change);
+      apply_change(directory.medium, change);
       continue;
     }
     ++report.names_lost;

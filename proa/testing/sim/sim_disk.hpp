@@ -211,4 +211,9 @@ class SimDisk {
   std::vector<Damage> damages_;
 };
 
+inline void apply_change(SimDirectory::Names& names, const SimDirectory::Change& change) {
+  if (!change.from.empty()) names.erase(change.from);
+  if (!change.to.empty()) names[change.to] = change.node;
+}
+
 }  // namespace proa::testing

@@ -8,10 +8,6 @@ namespace {
 
 constexpr std::int64_t kBytesPerNanosecond = 1;
 
-Failure failed(const char* what, const std::string& path, const char* why) {
-  return fail(Errc::io_error, std::string("cannot ") + what + " " + path + ": " + why);
-}
-
 std::uint64_t total_bytes(std::span<const ByteView> pieces) {
   std::uint64_t sum = 0;
   for (const ByteView piece : pieces)
@@ -32,7 +28,7 @@ SimFile::SimFile(SimFileSystem& system, std::string path, std::shared_ptr<SimIno
 Result<std::size_t> SimFile::read_at(std::uint64_t offset, std::span<std::byte> buffer) const {
   PROA_TRY(system_.alive("read", path_));
   if (system_.disk_->fails_now(DiskFault::Kind::read_error)) {
-    return failed("read", path_, "input/output error");
+    return file_error("read", path_, "input/output error");
   }
   system_.charge(system_.options().operation);
   return inode_->cache.read(offset, buffer);
@@ -60,7 +56,7 @@ Result<void> SimFile::check_space(const char* what, std::uint64_t end) const {
   if (growth == 0 || capacity == UINT64_MAX) return {};
   if (system_.disk_->bytes_used() + growth <= capacity) return {};
   system_.disk_->tell_fault(DiskFault::Kind::no_space);
-  return failed(what, path_, "no space left on device");
+  return file_error(what, path_, "no space left on device");
 }
 
 /// A part of the write may reach the page cache before the process is killed.
@@ -131,7 +127,7 @@ Result<void> SimFile::sync() {
   if (device_fails || system_.fault_now() == DiskFault::Kind::sync_error) {
     inode_->mark_clean();
     inode_->pages_lost = true;
-    return failed("sync", path_, "input/output error");
+    return file_error("sync", path_, "input/output error");
   }
   return finish_sync();
 }
@@ -143,7 +139,7 @@ Result<void> SimFile::finish_sync() {
   inode_->mark_clean();
   if (system_.crash_moment_ == SimFileSystem::Moment::after_sync) {
     system_.crash();
-    return failed("sync", path_, "the process has crashed");
+    return file_error("sync", path_, "the process has crashed");
   }
   return {};
 }

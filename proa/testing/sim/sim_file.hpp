@@ -49,4 +49,8 @@ class SimFileLock final : public FileLock {
   std::uint64_t mount_;
 };
 
+inline Failure file_error(const char* what, const std::string& path, const char* why) {
+  return fail(Errc::io_error, std::string("cannot ") + what + " " + path + ": " + why);
+}
+
 }  // namespace proa::testing

@@ -20,10 +20,6 @@ std::vector<std::string> names_of(const std::string& path) {
   return names;
 }
 
-Failure failed(const char* what, const std::string& path, const char* why) {
-  return fail(Errc::io_error, std::string("cannot ") + what + " " + path + ": " + why);
-}
-
 }  // namespace
 
 SimFileSystem::SimFileSystem(std::shared_ptr<SimDisk> disk)
@@ -50,7 +46,7 @@ void SimFileSystem::charge_sync() {
 }
 
 Result<void> SimFileSystem::alive(const char* what, const std::string& path) const {
-  if (crashed_) return failed(what, path, "the process has crashed");
+  if (crashed_) return file_error(what, path, "the process has crashed");
   return {};
 }
 
@@ -72,9 +68,9 @@ Result<void> SimFileSystem::begin_change(const char* what, const std::string& pa
   if (crash_at_ != 0 && operations_ >= crash_at_) crash();
   PROA_TRY(alive(what, path));
   const auto fault = fault_now();
-  if (fault == DiskFault::Kind::no_space) return failed(what, path, "no space left on device");
+  if (fault == DiskFault::Kind::no_space) return file_error(what, path, "no space left on device");
   if (fault == DiskFault::Kind::io_error || disk_->fails_now(DiskFault::Kind::io_error)) {
-    return failed(what, path, "input/output error");
+    return file_error(what, path, "input/output error");
   }
   return {};
 }
@@ -92,14 +88,14 @@ std::shared_ptr<SimDirectory> SimFileSystem::directory_at(const std::string& pat
 Result<SimFileSystem::Place> SimFileSystem::place_of(const char* what,
                                                      const std::string& path) const {
   std::vector<std::string> names = names_of(path);
-  if (names.empty()) return failed(what, path, "it names no file");
+  if (names.empty()) return file_error(what, path, "it names no file");
   std::string name = std::move(names.back());
   names.pop_back();
   std::shared_ptr<SimDirectory> directory = disk_->root_;
   for (const std::string& parent : names) {
     const auto found = directory->cache.find(parent);
     if (found == directory->cache.end() || found->second.directory == nullptr) {
-      return failed(what, path, "no such file or directory");
+      return file_error(what, path, "no such file or directory");
     }
     directory = found->second.directory;
   }
@@ -117,11 +113,11 @@ Result<std::unique_ptr<File>> SimFileSystem::open(const std::string& path, OpenM
   PROA_TRY(const Place place, place_of("open", path));
   const auto found = place.directory->cache.find(place.name);
   const bool there = found != place.directory->cache.end();
-  if (there && found->second.file == nullptr) return failed("open", path, "it is a directory");
-  if (there && mode == OpenMode::create_new) return failed("create", path, "file exists");
+  if (there && found->second.file == nullptr) return file_error("open", path, "it is a directory");
+  if (there && mode == OpenMode::create_new) return file_error("create", path, "file exists");
   if (there) return std::make_unique<SimFile>(*this, path, found->second.file);
   if (mode == OpenMode::read || mode == OpenMode::write) {
-    return failed("open", path, "no such file or directory");
+    return file_error("open", path, "no such file or directory");
   }
   PROA_TRY(begin_change("create", path));
   auto inode = std::make_shared<SimInode>();
@@ -150,7 +146,7 @@ Result<void> SimFileSystem::create_directories(const std::string& path) {
       continue;
     }
     if (found->second.directory == nullptr) {
-      return failed("create directory", path, "a part of it is a file");
+      return file_error("create directory", path, "a part of it is a file");
     }
     directory = found->second.directory;
   }
@@ -160,7 +156,7 @@ Result<void> SimFileSystem::create_directories(const std::string& path) {
 Result<std::vector<DirectoryEntry>> SimFileSystem::list(const std::string& path) {
   PROA_TRY(alive("list", path));
   const auto directory = directory_at(path);
-  if (directory == nullptr) return failed("list", path, "no such directory");
+  if (directory == nullptr) return file_error("list", path, "no such directory");
   std::vector<DirectoryEntry> entries;
   for (const auto& [name, node] : directory->cache) {
     entries.push_back({.name = name, .is_directory = node.directory != nullptr});
@@ -173,10 +169,10 @@ Result<void> SimFileSystem::rename(const std::string& from, const std::string& t
   PROA_TRY(const Place target, place_of("rename", to));
   const auto found = source.directory->cache.find(source.name);
   if (found == source.directory->cache.end()) {
-    return failed("rename", from, "no such file or directory");
+    return file_error("rename", from, "no such file or directory");
   }
   if (source.directory != target.directory) {
-    return failed("rename", from, "the simulated disk renames only within one directory");
+    return file_error("rename", from, "the simulated disk renames only within one directory");
   }
   PROA_TRY(begin_change("rename", from));
   change(*source.directory, {.from = source.name, .to = target.name, .node = found->second});
@@ -187,10 +183,10 @@ Result<void> SimFileSystem::remove(const std::string& path) {
   PROA_TRY(const Place place, place_of("remove", path));
   const auto found = place.directory->cache.find(place.name);
   if (found == place.directory->cache.end()) {
-    return failed("remove", path, "no such file or directory");
+    return file_error("remove", path, "no such file or directory");
   }
   if (found->second.directory != nullptr && !found->second.directory->cache.empty()) {
-    return failed("remove", path, "directory not empty");
+    return file_error("remove", path, "directory not empty");
   }
   PROA_TRY(begin_change("remove", path));
   change(*place.directory, {.from = place.name, .to = {}, .node = {}});
@@ -199,13 +195,13 @@ Result<void> SimFileSystem::remove(const std::string& path) {
 
 Result<void> SimFileSystem::sync_directory(const std::string& path) {
   const auto directory = directory_at(path);
-  if (directory == nullptr) return failed("sync directory", path, "no such directory");
+  if (directory == nullptr) return file_error("sync directory", path, "no such directory");
   PROA_TRY(begin_change("sync directory", path));
   ++syncs_;
   charge_sync();
   if (fault_now() == DiskFault::Kind::sync_error) {
     directory->pending.clear();
-    return failed("sync directory", path, "input/output error");
+    return file_error("sync directory", path, "input/output error");
   }
   directory->medium = directory->cache;
   directory->pending.clear();

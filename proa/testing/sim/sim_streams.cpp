@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint32_t kStreamTag = 0x5000000;
 constexpr std::uint32_t kDialTag = 0x6000000;
-constexpr std::int64_t kNanosecondsPerSecond = 1'000'000'000;
+constexpr std::int64_t kSecondNanoseconds = 1'000'000'000;
 constexpr std::size_t kBuffersMax = 64;
 
 }  // namespace
@@ -45,7 +45,7 @@ void SimStreams::Dial::finish(Result<std::unique_ptr<Stream>> result) {
 void SimStreams::begin_dial(const std::shared_ptr<Dial>& dial, Duration limit) {
   dial->limit = scheduler_.after(limit, kDialTag, [dial, limit] {
     dial->finish(fail(Errc::peer_unreachable,
-                      dial->to.value + ": no connection within " + to_string(limit)));
+                      dial->to.value + ": no connection within " + proa::to_string(limit)));
   });
   scheduler_.after(draw_delay(), kDialTag, [this, dial] { try_dial(dial); });
 }
@@ -189,7 +189,7 @@ void SimStreams::arrive_later(const std::shared_ptr<Connection>& connection, std
   Instant due = std::max(flow.last_arrival, scheduler_.now() + draw_delay());
   if (options_.bytes_per_second > 0 && !flow.on_the_way.empty()) {
     const auto bytes = static_cast<std::int64_t>(flow.on_the_way.back().size());
-    due = due + Duration{bytes * kNanosecondsPerSecond /
+    due = due + Duration{bytes * kSecondNanoseconds /
                          static_cast<std::int64_t>(options_.bytes_per_second)};
   }
   flow.last_arrival = due;

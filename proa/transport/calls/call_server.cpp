@@ -11,7 +11,8 @@
 namespace proa {
 
 namespace {
-constexpr std::size_t kUnsentBytesMax = std::size_t{1} << 20;  // answers the caller has not read
+constexpr std::size_t kUnsentAnswerBytesMax = std::size_t{1}
+                                              << 20;  // answers the caller has not read
 /// The inbox of a leader has room for as many.
 constexpr std::size_t kCallsOfProcessMax = 65536;
 /// More than a follower keeps open by default, with the framing of each call.
@@ -85,7 +86,7 @@ class CallInbound final : public CallConnectionOwner,
   bool takes_frames() const override {
     const bool has_room = open_calls_ == 0 || (open_calls_ < server_->options.open_calls_max &&
                                                open_bytes_ < server_->options.open_bytes_max);
-    return has_room && connection_->unsent_bytes() < kUnsentBytesMax;
+    return has_room && connection_->unsent_bytes() < kUnsentAnswerBytesMax;
   }
 
   Result<void> on_hello(const CallHello& theirs) override {

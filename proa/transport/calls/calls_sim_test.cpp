@@ -15,8 +15,8 @@ using namespace std::chrono_literals;
 
 /// One client and one server that answers late and in any order, over a broken network. Counts how
 /// often each call has run.
-struct Campaign : BrokenNetwork {
-  explicit Campaign(std::uint64_t seed) : BrokenNetwork(seed) {
+struct CallCampaign : BrokenNetwork {
+  explicit CallCampaign(std::uint64_t seed) : BrokenNetwork(seed) {
     server.on(1, [this](const CallHello&, SharedBytes body, CallRespond respond) {
       ++ran[std::string{text_of(body)}];
       const Duration late{static_cast<std::int64_t>(scheduler.random().below(5'000'000))};
@@ -27,7 +27,7 @@ struct Campaign : BrokenNetwork {
     });
     EXPECT_TRUE(server.start());
   }
-  ~Campaign() {
+  ~CallCampaign() {
     Fn<void()> destroy = [this] { client.reset(); };
     runtime_a->run_on_loop(destroy);
   }
@@ -90,7 +90,7 @@ TEST(CallsSim, EveryCallEndsOnceWithTheRightOutcome) {
   std::size_t never_ran = 0;
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     SCOPED_TRACE(seed);
-    Campaign campaign(seed);
+    CallCampaign campaign(seed);
     campaign.run();
     answered += campaign.answered;
     failed += campaign.failed;

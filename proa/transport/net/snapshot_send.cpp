@@ -6,8 +6,8 @@
 namespace proa {
 
 namespace {
-constexpr std::size_t kReplyChunkBytes = std::size_t{4} << 10;
-constexpr std::uint64_t kBytesPerLimit = 262144;  // as hashicorp/raft's TimeoutScale
+constexpr std::size_t kSnapshotReplyBytes = std::size_t{4} << 10;
+constexpr std::uint64_t kSnapshotBytesPerLimit = 262144;  // as hashicorp/raft's TimeoutScale
 }  // namespace
 
 SnapshotSend::SnapshotSend(std::shared_ptr<NetContext> net, Target target,
@@ -18,9 +18,10 @@ SnapshotSend::SnapshotSend(std::shared_ptr<NetContext> net, Target target,
       state_(std::move(state)),
       done_(std::move(done)),
       to_pull_(request.snapshot.size),
-      limit_(multiplied(net_->options.snapshot_limit,
-                        std::max<std::uint64_t>(1, request.snapshot.size / kBytesPerLimit))),
-      received_(kReplyChunkBytes) {
+      limit_(
+          multiplied(net_->options.snapshot_limit,
+                     std::max<std::uint64_t>(1, request.snapshot.size / kSnapshotBytesPerLimit))),
+      received_(kSnapshotReplyBytes) {
   unsent_.push(wire::encode(request));
 }
 
