@@ -2,7 +2,7 @@
 
 PRESET ?= dev
 SEEDS ?= 200
-JOBS ?= 2
+export JOBS ?= $(shell nproc)
 BUILD = build/$(PRESET)
 ARGS ?=
 
@@ -15,7 +15,7 @@ help:
 	@echo "make package         the Debian packages libproa-dev and proa, in build/package/packages"
 	@echo "                     QUICK=1 is done sooner, and builds a slower proa without a profile"
 	@echo "make docs            the API reference, in build/docs/html"
-	@echo "make bench           measures writes beside hashicorp/raft;     QUICK=1 takes a minute"
+	@echo "make bench           Proa beside hashicorp/raft, Redis and etcd; QUICK=1 takes a minute"
 	@echo "make check           format, layers, headers, lint, wording;    make fix formats"
 	@echo "make sim SEEDS=2000  a simulation campaign that breaks networks, disks and servers"
 	@echo "                     ARGS='--seed 9 --trace' prints the events of one seed, --picture FILE draws them"
@@ -28,21 +28,24 @@ help:
 setup:
 	@tools/setup
 
-build: setup
-	@test -f $(BUILD)/build.ninja || cmake --preset $(PRESET) >/dev/null || cmake --preset $(PRESET)
+build:
+	@tools/setup build tests $(if $(filter clang fuzz,$(PRESET)),clang)
+	@cmake --preset $(PRESET) -DPROA_TESTS=ON >/dev/null
 	@cmake --build $(BUILD) -j $(JOBS)
 
 # Only a program can be optimised as a whole, so the library has a build of its own.
-package: setup
+package:
+	@tools/setup build
 	@cmake --preset package -DPROA_PROGRAM=$(if $(QUICK),ON,OFF) >/dev/null
-	@$(MAKE) --no-print-directory build PRESET=package
+	@cmake --build build/package -j $(JOBS)
 	@cd build/package && cpack
 ifndef QUICK
 	@tools/build_profiled proa proa_manual
 	@cd build/profiled && cpack -D CPACK_COMPONENTS_ALL=program -B ../package/packages
 endif
 
-docs: setup
+docs:
+	@tools/setup docs
 	@mkdir -p build/docs
 	@INSTALLED_HEADERS="$$(xargs <cmake/installed_headers.txt)" doxygen docs/Doxyfile
 	@echo "build/docs/html/index.html"
@@ -59,10 +62,12 @@ sim:
 exhaust:
 	@tools/run exhaust $(ARGS)
 
-mutants: setup
+mutants:
+	@tools/setup build tests
 	@tests/mutants/run --ranges 3 $(ARGS)
 
-mutations: setup
+mutations:
+	@tools/setup build tests
 	@tools/mutate_conditions --again --page $(ARGS)
 
 interop:
@@ -74,10 +79,12 @@ torture:
 bench:
 	@tools/run bench $(if $(QUICK),--quick) $(ARGS)
 
-check: setup
+check:
+	@tools/setup build tests format clang
 	@tools/check $(ARGS)
 
-fix: setup
+fix:
+	@tools/setup format
 	@tools/fix
 
 clean:

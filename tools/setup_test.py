@@ -22,7 +22,7 @@ PROGRAMS = {
 }
 
 
-def installed(**patterns: str) -> set[str]:
+def installed(*groups: str, **patterns: str) -> set[str]:
     with tempfile.TemporaryDirectory() as folder:
         for name, script in PROGRAMS.items():
             program = pathlib.Path(folder, name)
@@ -30,14 +30,20 @@ def installed(**patterns: str) -> set[str]:
             program.chmod(0o755)
             if not os.access(program, os.X_OK):
                 raise unittest.SkipTest(f"programs in {folder} cannot run")
-        done = subprocess.run([pathlib.Path(__file__).with_name("setup")], capture_output=True, text=True,
-                              check=True, env={"PATH": f"{folder}:{os.environ['PATH']}", **patterns})
+        done = subprocess.run([pathlib.Path(__file__).with_name("setup"), *groups], capture_output=True,
+                              text=True, check=True,
+                              env={"PATH": f"{folder}:{os.environ['PATH']}", **patterns})
     return set(done.stderr.split())
 
 
 class Setup(unittest.TestCase):
     def test_installs_the_first_choice(self) -> None:
         self.assertEqual(installed() & {"libboost1.81-dev", "libboost-dev"}, {"libboost1.81-dev"})
+
+    def test_installs_only_the_named_groups(self) -> None:
+        one_of_each = {"libssl-dev", "libgtest-dev", "clang-format-22", "clang-22", "doxygen"}
+        self.assertEqual(installed("build") & one_of_each, {"libssl-dev"})
+        self.assertEqual(installed() & one_of_each, one_of_each)
 
     def test_installs_the_second_choice_if_the_release_lacks_the_first(self) -> None:
         for found in (installed(UNKNOWN="*1.81*"), installed(MENTIONED="*1.81*")):
