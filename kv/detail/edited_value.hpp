@@ -14,7 +14,8 @@ namespace proa::kv {
 SharedBytes append(const SharedBytes& value, ByteView more);
 
 /// Returns `value` with `part` at `offset`; zeros fill a gap. The result must replace `value`: if
-/// nothing else has its memory, the bytes may change in place.
+/// nothing else has its memory, the bytes may change in place. So code that reads a value outside
+/// the store must hold its SharedBytes, not only a view.
 SharedBytes overwrite(const SharedBytes& value, std::size_t offset, ByteView part);
 
 /// A reply that shares an edited value makes the next overwrite copy all of it, and keeps the old

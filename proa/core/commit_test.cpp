@@ -26,7 +26,7 @@ TEST(Commit, CountsNoEntryOfAnEarlierTerm) {
 }
 
 // Thesis §10.2.1: the leader may write in parallel with its followers. It counts itself when its
-// own write is durable; a majority without it is enough too.
+// own write is durable.
 TEST(Commit, CountsTheLeaderOnceItsOwnWriteIsDurable) {
   Consensus server = test::server({});
   const std::vector<Sent> sent = elect(server);

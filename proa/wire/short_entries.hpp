@@ -9,8 +9,8 @@
 #include "proa/model/entry.hpp"
 
 // Entries as the log stores them. Most entries differ from the one before only in Index and Data.
-// Such an entry is stored short: as the msgpack string of its Data. docs/internals/storage.md has
-// the format.
+// Such an entry is stored short: as the msgpack string of its Data. The time of a large round
+// follows its bytes, so that is worth a copy. docs/internals/storage.md has the format.
 namespace proa::wire {
 
 struct ShortenedEntries {

@@ -38,8 +38,9 @@ constexpr int kFirstStepFactor = 4;
 constexpr std::size_t kRestoredBytesMax = std::size_t{64} << 20;
 /// WATCH needs a read for each key. A million of them at once would keep the loop for a second.
 constexpr std::size_t kWatchedKeysPerBatch = 8192;
-/// With at most so many commands, OK and QUEUED leave together with the reply to EXEC. A longer
-/// transaction sends them at once, so the client parses them during the commit.
+/// With at most so many commands, OK and QUEUED leave together with the reply to EXEC, which
+/// saves a write to the socket. A longer transaction sends them at once, so the client parses them
+/// during the commit.
 constexpr std::size_t kShortTransactionMax = 16;
 
 std::size_t restored_bytes_of(const DataRequest& request) {

@@ -52,9 +52,9 @@ void Proposer::refuse_for_full_disk(Instant now) {
            busy_error("the disk of the leader is full; reads are still answered"));
 }
 
-/// A majority can commit without this server's disk and state machine. While too much waits for
-/// them, new proposals stay in the inbox until that is full. The disk and the state machine request
-/// a turn when they complete something.
+/// A commit does not wait for this server's state machine, nor for its disk with
+/// Config::apply_before_sync. While too much waits for them, new proposals stay in the inbox until
+/// that is full. The disk and the state machine request a turn when they complete something.
 std::size_t Proposer::proposals_min(Instant now) {
   const Inbox::Held waiting = parts_.inbox->held();
   batcher_.set_round_trip(around_.core.distant_round_trip());

@@ -31,7 +31,8 @@ class HugePage {
 };
 
 /// Lends huge pages. It makes one only while all others are lent, and keeps at most one free page
-/// for each user. Threads: any; one at a time for each user.
+/// for each user. With a page for each file, each segment would need a fresh one. Threads: any; one
+/// at a time for each user.
 class HugePagePool {
  public:
   class User {

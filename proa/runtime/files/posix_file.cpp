@@ -65,6 +65,7 @@ Result<void> PosixFile::write_through_cache(std::uint64_t offset,
   return {};
 }
 
+/// O_DSYNC, and linked writes and syncs of io_uring, are no faster than a write and this call.
 Result<void> PosixFile::sync() {
   // After an interrupt the pages are still dirty and no error was reported, so a retry is safe.
   while (::fdatasync(fd_.get()) != 0) {

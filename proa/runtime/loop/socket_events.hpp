@@ -48,7 +48,8 @@ class WatchedSocket {
 };
 
 /// What the loop waits for: sockets, a timer and wakes from other threads. Sockets stay registered
-/// between two waits. Threads: the loop, except wake().
+/// between two waits. Asio would register them anew and look for input twice in a turn, which costs
+/// system calls. Threads: the loop, except wake().
 class SocketEvents {
  public:
   /// Events found at once. If there were as many, there may be more.

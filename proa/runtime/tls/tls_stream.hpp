@@ -14,7 +14,8 @@
 namespace proa::detail {
 
 /// An encrypted connection over a plain one. A write passes its bytes on inside the call, as far as
-/// there is room. The rest is sent later, or dropped if the stream is destroyed. Threads: the loop.
+/// there is room. The rest is sent later, or dropped if the stream is destroyed. Asio's ssl::stream
+/// would need a system call and a task of the loop for each record. Threads: the loop.
 class TlsStream final : public Stream {
  public:
   /// After so many bytes in one direction the stream waits for a later turn. Encrypting a large

@@ -9,7 +9,8 @@
 
 namespace proa::store {
 
-/// Adjacent batches are joined up to this size on the disk.
+/// Adjacent batches are joined up to this size on the disk. With few clients most are small, and
+/// each would cost system calls and allocations. A bad sector fails all that are joined.
 inline constexpr std::uint64_t kJoinedBytesMax = std::uint64_t{128} << 10;
 
 /// Reads and checks the batch at the first of `places`, which come from one WalIndex::find. Small

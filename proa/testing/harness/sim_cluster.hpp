@@ -82,8 +82,8 @@ struct SimClusterOptions {
   SimCluster* beside = nullptr;
   std::string hosts = "s";  ///< begins the addresses: s1:7000. Ids always begin with s
   std::function<void(std::size_t server, Config& config)> adjust_config = {};  ///< of one server
-  /// A leader may split rounds from 2 open commands on, ends a round at 16 KiB, and writes while it
-  /// sends from 512 bytes on. So a light load reaches the code for heavy ones.
+  /// Makes the sizes of a full round and of a large write small (CoreProbe::round_sizes). So a
+  /// light load reaches the code for heavy ones.
   bool small_rounds = false;
   bool late_checks = false;  ///< FileSnapshotOptions::checks_small_states_late
 };
