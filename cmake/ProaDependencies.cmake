@@ -13,13 +13,12 @@ check_cxx_source_compiles("#include <version>
 #endif
 int main() {}" PROA_LIBCXX)
 unset(CMAKE_REQUIRED_QUIET)
-option(PROA_HEADERS_ONLY "Use Boost.JSON, spdlog and fmt without their compiled libraries" ${PROA_LIBCXX})
+option(PROA_HEADERS_ONLY "Use Boost.JSON and toml++ without their compiled libraries" ${PROA_LIBCXX})
 if(PROA_HEADERS_ONLY)
   include(ProaHeadersOnly)
 else()
   find_package(Boost 1.75 REQUIRED CONFIG COMPONENTS json)   # Boost::headers: Asio, Endian; Boost::json
   find_package(CLI11 REQUIRED)                               # CLI11::CLI11, only headers
-  find_package(spdlog REQUIRED)                              # spdlog::spdlog
 endif()
 if(PROA_TLS)
   find_package(OpenSSL 3 REQUIRED)                           # OpenSSL::SSL, OpenSSL::Crypto

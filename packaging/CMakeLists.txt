@@ -57,7 +57,7 @@ set(boost ${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR})
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libproa-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
-    "libboost${boost}-dev, libboost-json${boost}-dev, libisal-dev, libspdlog-dev, libssl-dev, pkg-config")
+    "libboost${boost}-dev, libboost-json${boost}-dev, libisal-dev, libssl-dev, pkg-config")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SUGGESTS prometheus-cpp-dev)
 set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "Raft library for C++: headers and static libraries
  Keeps the state of a program equal on several servers.")

@@ -90,7 +90,7 @@ class Includes(RuleTest):
 
 class PublicHeaders(RuleTest):
     def test_a_third_party_include_is_refused(self):
-        self.refused("proa/base/logger.hpp", "#include <spdlog/spdlog.h>", "standard library")
+        self.refused("proa/base/logger.hpp", "#include <CLI/CLI.hpp>", "standard library")
         self.refused("proa/runtime/tcp.hpp", "#include <boost/asio.hpp>", "standard library")
         self.refused("proa/store/wal.hpp", "#include <sys/stat.h>", "standard library")
 

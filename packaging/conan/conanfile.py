@@ -15,7 +15,6 @@ LINKED = {
     "cli11": (["cli11::cli11"], []),
     "isa-l": (["isa-l::isa-l"], ["isal"]),
     "openssl": (["openssl::ssl"], ["ssl", "crypto"]),
-    "spdlog": (["spdlog::spdlog"], ["spdlog", "fmt"]),
 }
 
 
@@ -43,7 +42,6 @@ class Proa(ConanFile):
         self.requires("cli11/2.4.2")
         self.requires("isa-l/2.30.0")
         self.requires("openssl/3.2.2")
-        self.requires("spdlog/1.14.1")
 
     def generate(self):
         toolchain = CMakeToolchain(self)
