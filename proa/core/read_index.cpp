@@ -7,14 +7,13 @@
 namespace proa::core {
 namespace {
 
-bool lacks_newest_round(const Leader& leader, const Progress& peer) {
-  return peer.has_vote() && peer.asked_round < leader.reads.newest() &&
-         peer.open_heartbeats <= kReadRoundsPerTrip;
+bool may_ask(const Progress& peer, ReadRound round) {
+  return peer.has_vote() && peer.asked_round < round && peer.open_heartbeats <= kReadRoundsPerTrip;
 }
 
 /// When a voter gets a heartbeat for the newest reads, although an earlier round is unanswered.
 Instant next_read_heartbeat(const Leader& leader, const Progress& peer) {
-  if (!lacks_newest_round(leader, peer)) return Instant::never();
+  if (!may_ask(peer, leader.reads.newest())) return Instant::never();
   return peer.asked_at + detail::gap_between(kReadRoundsPerTrip, peer.round_trip.shortest());
 }
 
@@ -72,15 +71,17 @@ void Consensus::confirm_reads() {
 }
 
 /// Sends one round of heartbeats for all waiting reads, if no earlier round is unanswered. Regular
-/// heartbeats carry the newest round too, so a lost one only delays the reads.
+/// heartbeats carry the newest round too, so a lost one only delays the reads. A voter with many
+/// unanswered heartbeats gets the round after its next reply.
 void Consensus::start_read_round(Instant now, Leader& leader) {
-  const bool is_unanswered = confirmed_round(leader) < leader.heartbeat_round;
-  if (leader.reads.empty() || is_unanswered) return;
-  if (leader.reads.newest() <= leader.heartbeat_round) return;  // answered: waits for a commit
-  for (Progress& peer : leader.peers) {
-    if (lacks_newest_round(leader, peer)) send_heartbeat(now, leader, peer);
+  if (leader.reads.empty()) return;
+  if (const ReadRound confirmed = confirmed_round(leader); leader.heartbeat_round <= confirmed) {
+    if (leader.reads.newest() <= confirmed) return;  // answered: waits for a commit
+    leader.heartbeat_round = leader.reads.newest();
   }
-  leader.heartbeat_round = leader.reads.newest();
+  for (Progress& peer : leader.peers) {
+    if (may_ask(peer, leader.heartbeat_round)) send_heartbeat(now, leader, peer);
+  }
 }
 
 /// With one round at a time, a read would wait for up to two round trips.

@@ -208,6 +208,12 @@ TEST(ReadIndex, AsksEveryVoterThatHasFewUnansweredHeartbeats) {
     EXPECT_EQ(done(server).size(), 1U);
   }
   EXPECT_EQ(to_c, kReadRoundsPerTrip) << "beside the heartbeat after the election";
+
+  server.step(late(), ReadRequested{.id = {21}});
+  server.take_effects();
+  server.step(late(), alive(c, {.term = {2}, .kind = SentKind::heartbeat}));
+  server.step(late(), alive(c, beats_in(server.take_effects()).at(0)));
+  EXPECT_EQ(done(server).size(), 1U) << "without b";
 }
 
 TEST(ReadIndex, ReadsOfOneTurnShareARound) {

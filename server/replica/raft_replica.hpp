@@ -108,7 +108,9 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::uint64_t expiries_ = 0;  ///< that reads needed
   std::uint64_t forwarded_writes_ = 0;
   std::uint64_t forwarded_reads_ = 0;
-  std::uint64_t sent_bytes_ = 0;     ///< an estimate of what all forwarded writes store
+  /// An estimate of what all forwarded writes store. If they could reach the memory limit, a
+  /// follower applies a write before it answers, and waits at most kCatchUpLimit for that.
+  std::uint64_t sent_bytes_ = 0;
   std::uint64_t applied_bytes_ = 0;  ///< the part of it that is known to be applied
   bool counts_later_ = false;
 };

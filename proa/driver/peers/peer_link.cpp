@@ -121,12 +121,19 @@ void PeerLink::append(const core::SendEntries& entries) {
   const bool is_read = unsent_.first_index() == entries.entries.first &&
                        unsent_.last_index() <= entries.entries.last;
   if (!is_read) unsent_ = {};
-  if (window_is_full()) {
+  if (cached && !may_send(*cached)) {
     waits_for_room_ = entries.generation;  // until the next reply
     return;
   }
   if (!cached) return is_read ? send_unsent(entries) : read(entries);
   send_appends(entries, *cached);
+}
+
+bool PeerLink::may_send(const EntryView& entries) {
+  const std::size_t open = outstanding(Channel::append).size();
+  return open < kAppendsMax || entries.size() >= parts_.append_entries_max ||
+         entries.encoded_bytes() >= parts_.append_bytes_max ||
+         (open < kDistantAppendsMax && around_.core.distant_round_trip() != Duration{});
 }
 
 void PeerLink::send_unsent(const core::SendEntries& entries) {
@@ -145,7 +152,7 @@ LogIndex PeerLink::send_appends(const core::SendEntries& entries, const EntryVie
     const LogPosition last =
         part.empty() ? sent_up_to
                      : LogPosition{.term = part.back().term, .index = part.last_index()};
-    if (window_is_full() || !transmit_append(entries, sent_up_to, std::move(part), last)) break;
+    if (!transmit_append(entries, sent_up_to, std::move(part), last)) break;
     ++requests;
     sent_up_to = last;
   }
@@ -209,7 +216,7 @@ void PeerLink::on_read(const core::SendEntries& entries, Result<EntryView> view)
 /// The append is tried again after the next reply, or when the transport has room.
 void PeerLink::wait_for_room(core::Generation generation) {
   waits_for_room_ = generation;
-  if (window_is_full() || std::exchange(asked_for_room_, true)) return;
+  if (std::exchange(asked_for_room_, true)) return;
   peer_->when_writable(Channel::append, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;

@@ -8,6 +8,7 @@
 #include "proa/base/metrics.hpp"
 #include "proa/core/consensus.hpp"
 #include "proa/driver/log/log_cache.hpp"
+#include "proa/driver/rounds/proposal_batcher.hpp"
 #include "proa/driver/snapshots/snapshot_sender.hpp"
 #include "proa/driver/snapshots/snapshot_taker.hpp"
 #include "proa/driver/turn/turn.hpp"
@@ -32,10 +33,11 @@ struct PeerLinkParts {
 /// cache. Threads: the loop.
 class PeerLink : public std::enable_shared_from_this<PeerLink> {
  public:
-  /// The window: so many AppendEntries requests may wait for their replies, and the transport
-  /// limits their bytes. Later entries wait, and are then sent together. A distant peer needs one
-  /// request for each open round, and one for each commit.
-  static constexpr std::size_t kAppendsMax = 64;
+  /// The transport limits the bytes of unanswered requests. While so many are unanswered, entries
+  /// that do not fill a request wait and are then sent together: hashicorp/raft syncs each request.
+  static constexpr std::size_t kAppendsMax = 8;
+  /// The same between distant servers: the open rounds, and after each a request with its commit.
+  static constexpr std::size_t kDistantAppendsMax = 2 * ProposalBatcher::kOpenRoundsMax;
   /// A read of the log takes about as many turns as a round, so it must be larger than a round.
   static constexpr std::size_t kReadBytesMax = std::size_t{4} << 20;
   static constexpr std::size_t kReadEntriesMax = 16384;  ///< limits the memory of small entries
@@ -81,7 +83,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
                        LogPosition last);
   void read(const core::SendEntries& entries);
   void on_read(const core::SendEntries& entries, Result<EntryView> view);
-  bool window_is_full() { return outstanding(Channel::append).size() >= kAppendsMax; }
+  bool may_send(const EntryView& entries);
   void wait_for_room(core::Generation generation);
   void retry_append();
   std::deque<core::Sent>& outstanding(Channel channel) {

@@ -27,7 +27,7 @@ void commit_without_c(DriverOfAServer& leader, std::size_t commands, const std::
 std::string large_command() { return std::string(600'000, 'x'); }
 
 // Once the peer answers, it gets all later entries together.
-TEST_F(DriverOfAServer, SendsAtMostAWindowOfRequestsToAPeerThatDoesNotKeepUp) {
+TEST_F(DriverOfAServer, SendsFewSmallRequestsToAPeerThatDoesNotKeepUp) {
   become_leader();
   ScriptedPeer& to_c = *transport->peers["c"];
   to_c.window = SIZE_MAX;
@@ -37,16 +37,26 @@ TEST_F(DriverOfAServer, SendsAtMostAWindowOfRequestsToAPeerThatDoesNotKeepUp) {
   EXPECT_EQ(to_c.append.size(), PeerLink::kAppendsMax);
   accept_append("c");
   settle();
-  EXPECT_EQ(word_for(to_c.append.back().request), "append67..69");
+  EXPECT_EQ(word_for(to_c.append.back().request), "append11..13");
 }
 
 TEST_F(DriverWithoutCache, FillsTheWindowOfAPeerThatCatchesUpFromTheLog) {
   become_leader();
-  commit_without_c(*this, PeerLink::kAppendsMax + 3, large_command());
-  transport->peers["c"]->window = SIZE_MAX;
+  commit_without_c(*this, 30, large_command());
+  transport->peers["c"]->window = 20;
   accept_append("c");
   settle();
-  EXPECT_EQ(transport->peers["c"]->append.size(), PeerLink::kAppendsMax);
+  EXPECT_EQ(transport->peers["c"]->append.size(), 20U);
+}
+
+// Otherwise a peer that has reached the cache would wait until the cache has evicted its entries.
+TEST_F(DriverWithLargeCache, FillsTheWindowWithFullRequests) {
+  become_leader();
+  transport->peers["c"]->window = 10;
+  accept_append("c");
+  settle();
+  commit_without_c(*this, 12, std::string(Config{}.append_bytes_max, 'x'));
+  EXPECT_EQ(transport->peers["c"]->append.size(), 10U);
 }
 
 TEST_F(DriverWithoutCache, FillsTheWindowAgainAfterEachReply) {

@@ -32,6 +32,11 @@ class ProposalBatcher {
 
   /// The number of waiting proposals that a round needs; kNoRound: none may begin.
   std::size_t proposals_min(Instant now, std::size_t waiting_bytes = 0) const;
+  /// The number of proposals that a round takes at most. Two full rounds begin apart: the disks
+  /// write one while the leader answers the callers of the other.
+  std::size_t proposals_max(std::size_t waiting) const {
+    return uncommitted_.empty() && waiting >= 2 * sizes_.round_commands ? waiting / 2 : SIZE_MAX;
+  }
   /// From this time on a single proposal begins a round; never while that takes a commit.
   Instant wait_ends() const;
 

@@ -36,6 +36,13 @@ TEST_F(RoundsOfALeader, AreOneAtATimeUnlessAFullOneWaits) {
   EXPECT_EQ(batcher.proposals_min(now), 1U);
 }
 
+TEST_F(RoundsOfALeader, TakeAllProposalsButHalfOfTwoFullRounds) {
+  EXPECT_EQ(batcher.proposals_max(2 * kFull - 1), SIZE_MAX);
+  EXPECT_EQ(batcher.proposals_max(6 * kFull), 3 * kFull);
+  batcher.on_round(now, 3 * kFull, {3 * kFull});
+  EXPECT_EQ(batcher.proposals_max(3 * kFull), SIZE_MAX);
+}
+
 TEST_F(RoundsOfALeader, WaitAShortTimeForAsManyCommandsAsTheLastRoundHad) {
   round(5, 2ms);
   EXPECT_EQ(batcher.proposals_min(now), 5U);

@@ -19,17 +19,18 @@ Proposer::Proposer(ProposerParts parts, Surroundings around)
       pause_(parts_.runtime, [this] { around_.turn.request_turn(); }) {}
 
 void Proposer::propose(Instant now) {
-  const std::size_t wanted = around_.core.leads() ? proposals_min(now) : 1;
+  const bool leads = around_.core.leads();
+  const Inbox::Held waiting = leads ? parts_.inbox->held() : Inbox::Held{};
+  const std::size_t wanted = leads ? proposals_min(now, waiting) : 1;
   const std::size_t left = parts_.inbox->take_proposals(
-      wanted, submitted_, parts_.sizes.round_commands, parts_.sizes.round_bytes);
+      wanted, submitted_, batcher_.proposals_max(waiting.proposals), parts_.sizes.round_bytes);
   report_waiting(left);
   if (left > 0 && !submitted_.empty()) around_.turn.request_turn();
   taken_at_ = now;
   if (!submitted_.empty()) pause_.disarm();
   const bool may_begin_round = wanted != ProposalBatcher::kNoRound;
   if (around_.forwarder != nullptr && may_begin_round) around_.forwarder->route(submitted_);
-  if (!submitted_.empty() && around_.core.leads() && !fits_on_disk())
-    return refuse_for_full_disk(now);
+  if (!submitted_.empty() && leads && !fits_on_disk()) return refuse_for_full_disk(now);
   if (!submitted_.empty()) return step_proposals();
   if (wanted > 1 && may_begin_round) pause_.arm(batcher_.wait_ends());
 }
@@ -55,8 +56,7 @@ void Proposer::refuse_for_full_disk(Instant now) {
 /// A commit does not wait for this server's state machine, nor for its disk with
 /// Config::apply_before_sync. While too much waits for them, new proposals stay in the inbox until
 /// that is full. The disk and the state machine request a turn when they complete something.
-std::size_t Proposer::proposals_min(Instant now) {
-  const Inbox::Held waiting = parts_.inbox->held();
+std::size_t Proposer::proposals_min(Instant now, const Inbox::Held& waiting) {
   batcher_.set_round_trip(around_.core.distant_round_trip());
   batcher_.on_committed(now, around_.core.commit_index(), waiting.proposals);
   around_.log_cache.persisted(around_.core.durable_index());

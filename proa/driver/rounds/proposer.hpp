@@ -66,7 +66,7 @@ class Proposer {
   RoundTimes& times() { return times_; }
 
  private:
-  std::size_t proposals_min(Instant now);
+  std::size_t proposals_min(Instant now, const Inbox::Held& waiting);
   void report_waiting(std::size_t proposals);
   bool fits_on_disk() const;
   void refuse_for_full_disk(Instant now);

@@ -7,10 +7,9 @@ namespace proa::driver {
 /// The sizes at which a leader changes how it handles rounds, and that of a replay's parts. Only
 /// the simulator has other values (Probe::round_sizes).
 struct RoundSizes {
-  /// A round of so many commands is full. The disks write it while the leader answers the callers
-  /// of the round before.
+  /// So many commands, or round_bytes, are a full round.
   std::size_t round_commands = 512;
-  /// It also ends with the proposal that reaches this size. The log cache drops whole rounds, so it
+  /// A round ends with the proposal that reaches this size. The log cache drops whole rounds, so it
   /// must have room for several, or the leader reads what it has just written for its followers.
   /// A round should also fit into NetOptions::window_bytes, or it takes two round trips.
   std::size_t round_bytes = std::size_t{3} << 20;
