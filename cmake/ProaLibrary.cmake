@@ -59,6 +59,7 @@ function(_proa_add_tests name)
   add_executable(${name}_test ${arg_SOURCES})
   target_link_libraries(${name}_test PRIVATE
     ${_proa_targets} ${arg_LINK} proa_options GTest::gtest_main GTest::gmock)
+  target_compile_options(${name}_test PRIVATE $<$<CONFIG:Debug>:-O0>)  # a test runs once
   _proa_compile_as_one(${name}_test)
   gtest_discover_tests(${name}_test
     DISCOVERY_MODE PRE_TEST NO_PRETTY_VALUES TEST_PREFIX "${name}." PROPERTIES TIMEOUT 300)

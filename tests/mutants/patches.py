@@ -23,9 +23,9 @@ from collections.abc import Iterable, Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATCHES = ROOT / "tests" / "mutants"
-BUILD = ROOT / "build" / "mutants"
-EDITED = BUILD / "edited"
-TREE = BUILD / "source"
+EDITED = ROOT / "build" / "mutants" / "edited"
+TREE = ROOT / "build" / "mutants" / "source"
+BUILD = TREE / "build" / "dev"  # as in the checkout, so that ccache has the files without bugs
 TABLE = PATCHES / "known_bugs.md"
 CONTEXT_LINES_MAX = 12
 CLOSE_LINES = 1
@@ -252,7 +252,7 @@ def write_tree() -> list[str]:
             target.chmod((ROOT / name).stat().st_mode)
     there = set(names)
     for path in TREE.rglob("*"):
-        if path.is_file() and str(path.relative_to(TREE)) not in there:
+        if path.is_file() and not path.is_relative_to(BUILD) and str(path.relative_to(TREE)) not in there:
             path.unlink()
     return faults
 

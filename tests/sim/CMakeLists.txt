@@ -23,4 +23,4 @@ else()
   set(seeds 200)
 endif()
 add_test(NAME sim.campaign COMMAND sim_campaign --seeds ${seeds} --twice)
-set_tests_properties(sim.campaign PROPERTIES TIMEOUT 1200)
+set_tests_properties(sim.campaign PROPERTIES TIMEOUT 1200 COST 1000)  # the longest test begins first
