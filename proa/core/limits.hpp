@@ -49,8 +49,7 @@ constexpr int kYieldTimeouts = 4;
 constexpr std::uint64_t kNoopsPerRound = 256;
 constexpr std::uint64_t kNoopsMax = 1 << 20;
 
-/// A distant voter gets so many heartbeats for reads in a round trip. No voter gets one while more
-/// are unanswered. A transport must take 16.
+/// A distant voter gets so many heartbeats for reads in a round trip. A transport must take 16.
 constexpr std::size_t kReadRoundsPerTrip = 8;
 
 /// The shortest time between two checks whether a leader still hears from a majority, as

@@ -7,13 +7,10 @@
 namespace proa::core {
 namespace {
 
-bool may_ask(const Progress& peer, ReadRound round) {
-  return peer.has_vote() && peer.asked_round < round && peer.open_heartbeats <= kReadRoundsPerTrip;
-}
-
 /// When a voter gets a heartbeat for the newest reads, although an earlier round is unanswered.
 Instant next_read_heartbeat(const Leader& leader, const Progress& peer) {
-  if (!may_ask(peer, leader.reads.newest())) return Instant::never();
+  const bool lacks_round = peer.has_vote() && peer.asked_round < leader.reads.newest();
+  if (!lacks_round || peer.open_heartbeats > kReadRoundsPerTrip) return Instant::never();
   return peer.asked_at + detail::gap_between(kReadRoundsPerTrip, peer.round_trip.shortest());
 }
 
@@ -71,8 +68,8 @@ void Consensus::confirm_reads() {
 }
 
 /// Sends one round of heartbeats for all waiting reads, if no earlier round is unanswered. Regular
-/// heartbeats carry the newest round too, so a lost one only delays the reads. A voter with many
-/// unanswered heartbeats gets the round after its next reply.
+/// heartbeats carry the newest round too, so a lost one only delays the reads. A voter that has not
+/// answered its last round gets this one after its reply.
 void Consensus::start_read_round(Instant now, Leader& leader) {
   if (leader.reads.empty()) return;
   if (const ReadRound confirmed = confirmed_round(leader); leader.heartbeat_round <= confirmed) {
@@ -80,7 +77,9 @@ void Consensus::start_read_round(Instant now, Leader& leader) {
     leader.heartbeat_round = leader.reads.newest();
   }
   for (Progress& peer : leader.peers) {
-    if (may_ask(peer, leader.heartbeat_round)) send_heartbeat(now, leader, peer);
+    const bool has_answered = peer.asked_round <= peer.acknowledged_round;
+    if (peer.has_vote() && has_answered && peer.asked_round < leader.heartbeat_round)
+      send_heartbeat(now, leader, peer);
   }
 }
 

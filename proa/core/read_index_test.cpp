@@ -189,31 +189,25 @@ TEST(ReadIndex, DoesNotJoinARoundThatWasSent) {
   const Effects effects = server.take_effects();
   EXPECT_EQ(effects.complete, (std::vector{Completion{.first = {7}, .index = {2}}}));
   const std::vector<Sent> second = beats_in(effects);
-  ASSERT_EQ(second.size(), 2U) << "the waiting read begins the next";
+  ASSERT_EQ(second.size(), 1U) << "the waiting read begins the next";
   server.step(late(), alive(c, first.at(1)));
   EXPECT_TRUE(done(server).empty()) << "c answers the round before";
   server.step(late(), alive(b, second.at(0)));
   EXPECT_EQ(done(server), (std::vector{Completion{.first = {8}, .index = {2}}}));
 }
 
-// Its transport would refuse further requests, and the leader would take that for a failure.
-TEST(ReadIndex, AsksEveryVoterThatHasFewUnansweredHeartbeats) {
+// Otherwise the heartbeats for a slow voter would pile up in its transport.
+TEST(ReadIndex, AsksAVoterAgainOnlyAfterItsReply) {
   Consensus server = leader();
-  std::size_t to_c = 0;
-  for (std::uint64_t id = 1; id <= 20; ++id) {
-    server.step(late(), ReadRequested{.id = {id}});
-    const std::vector<Sent> beats = beats_in(server.take_effects());
-    to_c += beats.size() - 1;
-    server.step(late(), alive(b, beats.at(0)));
-    EXPECT_EQ(done(server).size(), 1U);
-  }
-  EXPECT_EQ(to_c, kReadRoundsPerTrip) << "beside the heartbeat after the election";
+  server.step(late(), ReadRequested{.id = {7}});
+  const std::vector<Sent> first = beats_in(server.take_effects());
+  server.step(late(), alive(b, first.at(0)));
+  server.step(late(), ReadRequested{.id = {8}});
+  EXPECT_EQ(beats_in(server.take_effects()).size(), 1U);
 
-  server.step(late(), ReadRequested{.id = {21}});
-  server.take_effects();
-  server.step(late(), alive(c, {.term = {2}, .kind = SentKind::heartbeat}));
+  server.step(late(), alive(c, first.at(1)));
   server.step(late(), alive(c, beats_in(server.take_effects()).at(0)));
-  EXPECT_EQ(done(server).size(), 1U) << "without b";
+  EXPECT_EQ(done(server), (std::vector{Completion{.first = {8}, .index = {2}}})) << "without b";
 }
 
 TEST(ReadIndex, ReadsOfOneTurnShareARound) {

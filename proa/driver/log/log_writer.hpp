@@ -36,7 +36,7 @@ class LogWriter {
  public:
   /// A write runs on the loop's thread only while writes take less than this. Beside a longer one,
   /// waking the thread of the lane costs a tenth or less, and reads would wait for the loop.
-  static constexpr Duration kShortWriteMax = std::chrono::microseconds{500};
+  static constexpr Duration kShortWriteMax = std::chrono::microseconds{750};
 
   /// All of these must outlive the writer.
   struct Surroundings {
