@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Proa beside the bare write path, hashicorp/raft, redis-server and etcd, and prints tables.
 
-All parts together take about 12 minutes. The exit status is 1 if a part failed; the other parts still run.
+All parts together take about 11 minutes. The exit status is 1 if a part failed; the other parts still run.
 """
 
 import argparse
