@@ -21,9 +21,11 @@ using Candidate = Sender;
 struct HardState {
   Term term = {};
   std::optional<Candidate> vote = {};  ///< the candidate that got this server's vote in `term`
-  /// Set while the log lacks acknowledged entries, which corruption destroyed: the end that it must
-  /// reach again before this server may vote or campaign.
+  /// Set while the log lacks entries that damage has destroyed: the end that it must reach again
+  /// before this server campaigns, or votes for a shorter log. The index may be kIndexUnknown.
   std::optional<LogPosition> repair_floor = {};
+  /// The same for a last write that is incomplete, see LogSummary::torn_up_to.
+  std::optional<LogPosition> torn_floor = {};
   /// The cluster that the data belongs to. Set once; 0: not known yet.
   ClusterId cluster = {};
   /// Set while a server that began with an empty log gets the entries of its cluster: an index that

@@ -28,6 +28,9 @@ struct EntriesSummary {
   friend bool operator==(const EntriesSummary&, const EntriesSummary&) = default;
 };
 
+/// Greater than the index of every entry.
+inline constexpr LogIndex kIndexUnknown{UINT64_MAX};
+
 /// The result of LogStore::open.
 struct LogSummary {
   EntriesSummary log = {};
@@ -36,6 +39,10 @@ struct LogSummary {
   /// Set if the end of the log was corrupt and has been removed: the last entry before that, as far
   /// as the store can tell.
   std::optional<LogPosition> rot_cut = {};
+  /// Set if the last batch is incomplete and was left out: its last index, or kIndexUnknown. A
+  /// power cut leaves such a batch, but so does damage to one that was acknowledged. The store
+  /// reports it at each start until its next write.
+  std::optional<LogIndex> torn_up_to = {};
   friend bool operator==(const LogSummary&, const LogSummary&) = default;
 };
 

@@ -8,6 +8,7 @@
 #include "proa/model/entry.hpp"
 #include "proa/model/hard_state.hpp"
 #include "proa/model/snapshot_meta.hpp"
+#include "proa/model/state_digest.hpp"
 
 namespace proa {
 
@@ -38,6 +39,11 @@ struct AppendEntriesReply {
   bool success = false;           ///< the receiver's log contains prev_log
   bool no_retry_backoff = false;  ///< it does not: send earlier entries at once, without a pause
   LogIndex applied = {};          ///< to a heartbeat: the receiver's last applied entry; 0: unknown
+  std::uint64_t level = 0;        ///< to a heartbeat: the receiver's Config::level; 0: unknown
+  StateDigest digest = {};        ///< to a heartbeat: the newest one of the receiver
+  /// To a heartbeat: the receiver cannot apply entries until it has a snapshot that ends here or
+  /// later. 0: it needs none.
+  LogIndex state_needed = {};
   MessageHeader header = {};
   friend bool operator==(const AppendEntriesReply&, const AppendEntriesReply&) = default;
 };
@@ -52,10 +58,20 @@ struct RequestVoteRequest {
   friend bool operator==(const RequestVoteRequest&, const RequestVoteRequest&) = default;
 };
 
+/// A server with damage cannot tell whether a candidate has all that this server acknowledged. It
+/// refuses, and says why. Such a vote counts only if all voters are for the candidate.
+enum class Doubt : std::uint8_t {
+  none,
+  last_write,  ///< its last write is incomplete: a power cut interrupted it, or it was damaged
+               ///< later
+  damaged,     ///< it has lost data that was durable
+};
+
 /// RequestVote, results (paper Figure 2).
 struct RequestVoteReply {
   Term term = {};
   bool granted = false;
+  Doubt doubt = Doubt::none;
   MessageHeader header = {};
   friend bool operator==(const RequestVoteReply&, const RequestVoteReply&) = default;
 };
@@ -73,6 +89,7 @@ struct RequestPreVoteRequest {
 struct RequestPreVoteReply {
   Term term = {};
   bool granted = false;
+  Doubt doubt = Doubt::none;
   MessageHeader header = {};
   friend bool operator==(const RequestPreVoteReply&, const RequestPreVoteReply&) = default;
 };

@@ -21,11 +21,16 @@ inline void write_value(MsgpackWriter& out, bool value) { out.boolean(value); }
 inline void write_value(MsgpackWriter& out, std::int64_t value) { out.signed_number(value); }
 inline void write_value(MsgpackWriter& out, std::uint64_t value) { out.unsigned_number(value); }
 
-/// The names of RpcHeader::cluster, to, applied and leader_commit.
-inline constexpr std::string_view kClusterField = "ProaCluster";
-inline constexpr std::string_view kToField = "ProaTo";
-inline constexpr std::string_view kAppliedField = "ProaApplied";
-inline constexpr std::string_view kLeaderCommitField = "ProaLeaderCommit";
+inline bool read_own(MsgpackReader& in, Text& value) { return read_value(in, value); }
+template <class Number>
+bool read_own(MsgpackReader& in, std::optional<Number>& value) {
+  return read_value(in, value.emplace());
+}
+inline void write_own(MsgpackWriter& out, const Text& value) { write_value(out, value); }
+template <class Number>
+void write_own(MsgpackWriter& out, const std::optional<Number>& value) {
+  write_value(out, *value);
+}
 
 /// Reads the value of the field `name`, or skips it if the name is unknown. AppendDecoder reads
 /// entries, which may arrive in pieces.
@@ -41,11 +46,12 @@ bool read_field(MsgpackReader& in, std::string_view name, Frame& frame) {
     }
   });
   if (is_known) return is_read;
-  if (name == kClusterField) return read_value(in, frame.header.cluster.emplace());
-  if (name == kToField) return read_value(in, frame.header.to);
-  if (name == kAppliedField) return read_value(in, frame.header.applied.emplace());
-  if (name == kLeaderCommitField) return read_value(in, frame.header.leader_commit.emplace());
-  return in.skip();
+  RpcHeader::visit_own(frame.header, [&](std::string_view field, auto& value) {
+    if (field != name) return;
+    is_known = true;
+    is_read = read_own(in, value);
+  });
+  return is_known ? is_read : in.skip();
 }
 
 template <class Frame>
@@ -57,9 +63,10 @@ bool read_frame(MsgpackReader& in, Frame& frame) {
 /// Writes a frame as a map. Calls `write_entries` for entries.
 template <class Frame, class WriteEntries>
 void write_frame(MsgpackWriter& out, const Frame& frame, WriteEntries&& write_entries) {
-  const RpcHeader& header = frame.header;
-  out.map_header(Frame::kDeclared.size() + (header.cluster ? 1 : 0) + (header.to ? 1 : 0) +
-                 (header.applied ? 1 : 0) + (header.leader_commit ? 1 : 0));
+  std::size_t fields = Frame::kDeclared.size();
+  RpcHeader::visit_own(frame.header,
+                       [&](std::string_view, const auto& value) { fields += value ? 1 : 0; });
+  out.map_header(fields);
   Frame::visit(frame, [&]<class Value>(std::string_view name, const Value& value) {
     out.key(name);
     if constexpr (std::is_same_v<Value, EntryList>) {
@@ -68,22 +75,11 @@ void write_frame(MsgpackWriter& out, const Frame& frame, WriteEntries&& write_en
       write_value(out, value);
     }
   });
-  if (header.cluster) {
-    out.key(kClusterField);
-    write_value(out, *header.cluster);
-  }
-  if (header.to) {
-    out.key(kToField);
-    write_value(out, header.to);
-  }
-  if (header.applied) {
-    out.key(kAppliedField);
-    write_value(out, *header.applied);
-  }
-  if (header.leader_commit) {
-    out.key(kLeaderCommitField);
-    write_value(out, *header.leader_commit);
-  }
+  RpcHeader::visit_own(frame.header, [&](std::string_view name, const auto& value) {
+    if (!value) return;
+    out.key(name);
+    write_own(out, value);
+  });
 }
 
 }  // namespace proa::wire

@@ -34,6 +34,26 @@ struct RpcHeader {
   Text to = {};                               ///< the id of the server that a request is meant for
   std::optional<std::uint64_t> applied = {};  ///< in replies to a heartbeat: the last applied entry
   std::optional<std::uint64_t> leader_commit = {};  ///< in InstallSnapshot
+  // See AppendEntriesReply and RequestVoteReply.
+  std::optional<std::uint64_t> level = {};
+  std::optional<std::uint64_t> digest_index = {};
+  std::optional<std::uint64_t> digest = {};
+  std::optional<std::uint64_t> state_needed = {};
+  std::optional<std::uint64_t> doubt = {};
+
+  /// Proa's own fields, in the order in which they are written.
+  template <class Header, class Visit>
+  static void visit_own(Header& header, Visit&& visit_field) {
+    visit_field("ProaCluster", header.cluster);
+    visit_field("ProaTo", header.to);
+    visit_field("ProaApplied", header.applied);
+    visit_field("ProaLeaderCommit", header.leader_commit);
+    visit_field("ProaLevel", header.level);
+    visit_field("ProaDigestIndex", header.digest_index);
+    visit_field("ProaDigest", header.digest);
+    visit_field("ProaStateNeeded", header.state_needed);
+    visit_field("ProaDoubt", header.doubt);
+  }
   friend bool operator==(const RpcHeader&, const RpcHeader&) = default;
 };
 

@@ -1,5 +1,7 @@
 #include "proa/wire/messages_codec.hpp"
 
+#include <utility>
+
 #include "proa/wire/configuration_codec.hpp"
 
 namespace proa::wire {
@@ -19,6 +21,16 @@ Sender sender(const RpcHeader& header, const Text& address) {
 
 std::optional<std::uint64_t> number_of(const std::optional<ClusterId>& cluster) {
   return cluster ? std::optional{cluster->value} : std::nullopt;
+}
+
+std::optional<std::uint64_t> unless_zero(std::uint64_t number) {
+  return number != 0 ? std::optional{number} : std::nullopt;
+}
+
+/// A number of a later version is a plain refusal.
+Doubt doubt_of(const RpcHeader& header) {
+  const std::uint64_t number = header.doubt.value_or(0);
+  return number <= std::to_underlying(Doubt::damaged) ? static_cast<Doubt>(number) : Doubt::none;
 }
 
 std::optional<ClusterId> cluster_of(const RpcHeader& header) {
@@ -122,6 +134,10 @@ Reply message_of(const AppendEntriesReplyFrame& frame) {
                             .success = frame.success,
                             .no_retry_backoff = frame.no_retry_backoff,
                             .applied = LogIndex{frame.header.applied.value_or(0)},
+                            .level = frame.header.level.value_or(0),
+                            .digest = {.index = {frame.header.digest_index.value_or(0)},
+                                       .value = frame.header.digest.value_or(0)},
+                            .state_needed = LogIndex{frame.header.state_needed.value_or(0)},
                             .header = header_of_reply(frame.header)};
 }
 
@@ -131,7 +147,11 @@ AppendEntriesReplyFrame frame_of(const AppendEntriesReply& reply, const Sender& 
                                 .last_log = reply.last_log.value,
                                 .success = reply.success,
                                 .no_retry_backoff = reply.no_retry_backoff};
-  if (reply.applied != LogIndex{}) frame.header.applied = reply.applied.value;
+  frame.header.applied = unless_zero(reply.applied.value);
+  frame.header.level = unless_zero(reply.level);
+  frame.header.digest_index = unless_zero(reply.digest.index.value);
+  frame.header.digest = unless_zero(reply.digest.value);
+  frame.header.state_needed = unless_zero(reply.state_needed.value);
   return frame;
 }
 
@@ -157,14 +177,16 @@ RequestVoteRequestFrame frame_of(const RequestVoteRequest& request) {
 }
 
 Reply message_of(const RequestVoteReplyFrame& frame) {
-  return RequestVoteReply{
-      .term = Term{frame.term}, .granted = frame.granted, .header = header_of_reply(frame.header)};
+  return RequestVoteReply{.term = Term{frame.term},
+                          .granted = frame.granted,
+                          .doubt = doubt_of(frame.header),
+                          .header = header_of_reply(frame.header)};
 }
 
 RequestVoteReplyFrame frame_of(const RequestVoteReply& reply, const Sender& local) {
-  return {.header = header_of_reply(reply.header, local),
-          .term = reply.term.value,
-          .granted = reply.granted};
+  RpcHeader header = header_of_reply(reply.header, local);
+  header.doubt = unless_zero(std::to_underlying(reply.doubt));
+  return {.header = std::move(header), .term = reply.term.value, .granted = reply.granted};
 }
 
 Result<ArrivedMessage> message_of(RequestPreVoteRequestFrame&& frame) {
@@ -184,14 +206,16 @@ RequestPreVoteRequestFrame frame_of(const RequestPreVoteRequest& request) {
 }
 
 Reply message_of(const RequestPreVoteReplyFrame& frame) {
-  return RequestPreVoteReply{
-      .term = Term{frame.term}, .granted = frame.granted, .header = header_of_reply(frame.header)};
+  return RequestPreVoteReply{.term = Term{frame.term},
+                             .granted = frame.granted,
+                             .doubt = doubt_of(frame.header),
+                             .header = header_of_reply(frame.header)};
 }
 
 RequestPreVoteReplyFrame frame_of(const RequestPreVoteReply& reply, const Sender& local) {
-  return {.header = header_of_reply(reply.header, local),
-          .term = reply.term.value,
-          .granted = reply.granted};
+  RpcHeader header = header_of_reply(reply.header, local);
+  header.doubt = unless_zero(std::to_underlying(reply.doubt));
+  return {.header = std::move(header), .term = reply.term.value, .granted = reply.granted};
 }
 
 // ---- InstallSnapshot ----
@@ -241,7 +265,7 @@ InstallSnapshotRequestFrame frame_of(const InstallSnapshotRequest& request) {
   const Configuration& configuration = snapshot.configuration.configuration;
   PROA_ASSERT(snapshot.size <= static_cast<std::uint64_t>(INT64_MAX));
   RpcHeader header = header_of(request.leader, request.header);
-  if (request.leader_commit != LogIndex{}) header.leader_commit = request.leader_commit.value;
+  header.leader_commit = unless_zero(request.leader_commit.value);
   return {.header = std::move(header),
           .snapshot_version = SnapshotMeta::kVersion,
           .term = request.term.value,

@@ -8,8 +8,8 @@ proa_library(server_process
   DEPS    base model port store transport node prometheus runtime kv server_admin server_http server_redis
           server_replica
   SOURCES data_directory.cpp former_members.cpp http_service.cpp listed_addresses.cpp nearest_word.cpp
-          readiness.cpp recovery.cpp server_process.cpp settings.cpp settings_file.cpp snapshot_thresholds.cpp
-          startup_replica.cpp test_disk.cpp
+          ports.cpp readiness.cpp recovery.cpp redis_options.cpp server_process.cpp settings.cpp
+          settings_file.cpp snapshot_thresholds.cpp startup_replica.cpp test_disk.cpp
   LINK    tomlplusplus::tomlplusplus
   TESTS   former_members_test.cpp recovery_test.cpp settings_test.cpp snapshot_thresholds_test.cpp
           startup_replica_test.cpp

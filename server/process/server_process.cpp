@@ -1,51 +1,24 @@
 #include "server/process/server_process.hpp"
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <utility>
 
-#include "proa/base/host_port.hpp"
-#include "proa/runtime/tcp.hpp"
 #include "proa/transport/net_transport.hpp"
 #include "server/admin/call_kinds.hpp"
 #include "server/admin/membership_note.hpp"
+#include "server/process/redis_options.hpp"
 #include "server/process/startup_replica.hpp"
 #include "server/process/version.hpp"
 
 namespace proa::server {
 namespace {
 
-constexpr std::size_t kClientsMax = 10'000;
-/// For other servers, the commands of the program, log, data and snapshots.
-constexpr std::size_t kReservedFiles = 256;
-/// Connections beyond clients_max that are told so before they are closed.
-constexpr std::size_t kRefusedMax = 32;
-constexpr std::size_t kAcceptsPerTurnMax = 256;  ///< of clients
-/// More than all of these: a long log needs one file for each segment.
-constexpr rlim_t kFilesWanted = 65'536;
-constexpr std::size_t kFilesMin = 256;  ///< half of them are for clients
 constexpr Duration kCatchUpLimit = std::chrono::minutes{10};
 constexpr Duration kDataCheckPause = std::chrono::seconds{2};
 constexpr std::chrono::seconds kClockBehindMax{10};
 constexpr MetricInfo kDataLost{.name = "proa.data_lost",
                                .kind = MetricKind::gauge,
                                .help = "1 while the data directory is deleted, moved or replaced"};
-
-/// How many clients fit into the limit on open files, which is raised towards kFilesWanted.
-std::size_t clients_max() {
-  rlimit files{};
-  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return kClientsMax;
-  if (files.rlim_cur < files.rlim_max) {
-    files.rlim_cur = std::clamp(kFilesWanted, files.rlim_cur, files.rlim_max);
-    ::setrlimit(RLIMIT_NOFILE, &files);
-    ::getrlimit(RLIMIT_NOFILE, &files);
-  }
-  const std::size_t reserved = kReservedFiles + kRefusedMax;
-  const std::size_t left =
-      files.rlim_cur > 2 * reserved ? files.rlim_cur - reserved : files.rlim_cur / 2;
-  return std::min(kClientsMax, left);
-}
 
 void on_loop(Runtime& runtime, Fn<void()> task) { runtime.run_on_loop(task); }
 
@@ -93,46 +66,15 @@ ServerProcess::~ServerProcess() {
 
 Result<void> ServerProcess::open_ports() {
   PROA_TRY(runtime_, make_runtime({.logger = logger_}));
-  clients_max_ = clients_max();
-  if (clients_max_ < kFilesMin / 2) {
-    logger_->log(LogLevel::warn,
-                 "this process may open fewer than " + std::to_string(kFilesMin) +
-                     " files, so many connections can leave none for the log, which stops the "
-                     "server; raise the limit with ulimit -n or LimitNOFILE");
-  }
-  const ListedServer* const self = settings_.self();
-  const std::string& bind =
-      settings_.peer_listen.empty() ? self->address.value : settings_.peer_listen;
-  const std::string own = self != nullptr ? self->address.value : bind;
-  PROA_TRY(peer_port_, tcp_stream_layer(runtime_, {.bind = bind, .advertise = own}));
-  if (const auto tls = settings_.tls_options()) {
-    PROA_TRY(peer_port_, tls_stream_layer(runtime_, peer_port_, *tls));
-  }
-  PROA_TRY(client_port_, open_port({.bind = settings_.listen,
-                                    .connections_max = clients_max_ + kRefusedMax,
-                                    .accepts_per_turn_max = kAcceptsPerTurnMax,
-                                    .low_priority = true}));
-  if (!settings_.http.empty()) {
-    PROA_TRY(http_port_,
-             open_port({.bind = settings_.http, .connections_max = HttpLimits{}.connections_max}));
-  }
-  addresses_ = std::make_shared<ListedAddresses>(peer_port_, settings_.cluster);
+  PROA_TRY(ports_, server::open_ports(settings_, runtime_, *logger_));
+  addresses_ = std::make_shared<ListedAddresses>(ports_.peers, settings_.cluster);
   peers_ = std::make_unique<SplitStreams>(runtime_, addresses_, SplitOptions{.logger = logger_});
   return {};
 }
 
-/// If the port listens on every interface, messages name the host that other servers use.
-Result<std::unique_ptr<StreamLayer>> ServerProcess::open_port(TcpOptions options) {
-  PROA_TRY(const HostPort bound, parse_host_port(options.bind));
-  PROA_TRY(HostPort advertised, parse_host_port(peer_port_->local_address().value));
-  advertised.port = bound.port;
-  if (is_unspecified(bound.host)) options.advertise = to_string(advertised);
-  return tcp_stream_layer(runtime_, options);
-}
-
 Result<void> ServerProcess::start_http() {
-  if (http_port_ == nullptr) return {};
-  http_ = std::make_unique<HttpService>(runtime_, http_port_, [this] { return startup(); });
+  if (ports_.http == nullptr) return {};
+  http_ = std::make_unique<HttpService>(runtime_, ports_.http, [this] { return startup(); });
   http_->metrics()->describe(kDataLost);
   return http_->start();
 }
@@ -168,14 +110,10 @@ void ServerProcess::answer_status_calls() {
 
 Result<void> ServerProcess::start_redis() {
   redis_ = std::make_unique<RedisServer>(
-      runtime_, client_port_,
+      runtime_, ports_.clients,
       std::make_shared<StartupReplica>(runtime_, data_->identity().id(),
                                        [this] { return startup(); }),
-      RedisServerOptions{.clients_max = clients_max_,
-                         .version = kVersion,
-                         .logger = logger_,
-                         .memory_max = settings_.memory_limit,
-                         .idle_max = settings_.client_idle});
+      redis_options(settings_, ports_.clients_max, logger_));
   return redis_->start();
 }
 
@@ -190,7 +128,7 @@ ServerInfo ServerProcess::info() const {
   return {.id = data_->identity().id(),
           .version = kVersion,
           .cluster = to_string(settings_.cluster),
-          .client_address = client_port_->local_address().value,
+          .client_address = ports_.clients->local_address().value,
           .logs = data_->storage().logs,
           .is_data_lost = [this] { return was_data_lost_; }};
 }
@@ -228,7 +166,7 @@ Result<void> ServerProcess::bootstrap(ClusterBootstrap::Done done) {
     bootstrap_ = std::make_shared<ClusterBootstrap>(
         runtime_, peers_->calls(), data_,
         ClusterBootstrapOptions{.id = data_->identity().id(),
-                                .address = peer_port_->local_address(),
+                                .address = ports_.peers->local_address(),
                                 .cluster = settings_.cluster,
                                 .pending = data_->pending(),
                                 .calls = call_options(),
@@ -241,7 +179,7 @@ Result<void> ServerProcess::bootstrap(ClusterBootstrap::Done done) {
 
 Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   PROA_TRY(Config config, raft_config());
-  config.published = client_port_->local_address().value;
+  config.published = ports_.clients->local_address().value;
   const Storage& storage = data_->storage();
   disk_bytes_ = storage.logs->disk_bytes();
   failed_ = std::make_shared<Fn<void(Error)>>(std::move(failed));
@@ -360,7 +298,7 @@ void ServerProcess::on_configuration() {
   if (!members.empty()) std::swap(list, unchecked_list_);
   if (settings_.cluster.size() == 1) list = settings_.cluster;  // matters once the cluster grows
   addresses_->set_members(members);
-  const Server self{.id = data_->identity().id(), .address = peer_port_->local_address()};
+  const Server self{.id = data_->identity().id(), .address = ports_.peers->local_address()};
   was_member_ = was_member_ || members.is_member(self.id);
   correct_membership(members);
   if (!was_member_) return;  // it still reads entries from before it was added
@@ -377,7 +315,7 @@ void ServerProcess::correct_membership(const Configuration& members) {
   const bool is_new = data_->identity().bootstrap != BootstrapState::done;
   const bool joins = data_->identity().bootstrap == BootstrapState::joining;
   Promotion::Goal goal{.id = data_->identity().id(),
-                       .address = peer_port_->local_address(),
+                       .address = ports_.peers->local_address(),
                        .wants_vote = joins,
                        .list = info().cluster};
   const Server* const listed = members.find(goal.id);
@@ -436,11 +374,7 @@ void ServerProcess::run_aside(Fn<void()> task) {
 std::string ServerProcess::banner() const {
   const Identity& identity = data_->identity();
   return std::string{"proa "} + kVersion + "   server " + identity.id().value + "\n" + "data     " +
-         settings_.data + "\n" + "clients  " + client_port_->local_address().value + "\n" +
-         "peers    " + peer_port_->local_address().value + "\n" +
-         (http_port_ ? "http     " + http_port_->local_address().value + "\n" : "") +
-         (settings_.tls.empty() ? "" : "tls      " + settings_.tls + "\n") + "cluster  " +
-         to_string(settings_.cluster);
+         settings_.data + "\n" + ports_.banner + "cluster  " + to_string(settings_.cluster);
 }
 
 }  // namespace proa::server

@@ -7,7 +7,6 @@
 #include "kv/store.hpp"
 #include "proa/node/raft.hpp"
 #include "proa/runtime/asio_runtime.hpp"
-#include "proa/runtime/tcp.hpp"
 #include "proa/transport/call_server.hpp"
 #include "proa/transport/split_streams.hpp"
 #include "server/admin/admin_service.hpp"
@@ -17,6 +16,7 @@
 #include "server/process/data_directory.hpp"
 #include "server/process/http_service.hpp"
 #include "server/process/listed_addresses.hpp"
+#include "server/process/ports.hpp"
 #include "server/process/snapshot_thresholds.hpp"
 #include "server/redis/redis_server.hpp"
 #include "server/replica/raft_replica.hpp"
@@ -58,7 +58,6 @@ class ServerProcess {
   ServerProcess(const Settings& settings, std::shared_ptr<Logger> logger);
   Result<void> open_ports();
   void answer_status_calls();
-  Result<std::unique_ptr<StreamLayer>> open_port(TcpOptions options);
   Result<void> start_http();
   Result<void> start_redis();
   std::string startup() const;
@@ -77,10 +76,9 @@ class ServerProcess {
   std::shared_ptr<Logger> logger_;
   std::shared_ptr<AsioRuntime> runtime_ = {};
   std::unique_ptr<LaneExecutor> aside_ = {};
-  std::shared_ptr<StreamLayer> peer_port_ = {};
-  std::shared_ptr<ListedAddresses> addresses_ = {};  ///< dials through peer_port_
-  std::shared_ptr<StreamLayer> client_port_ = {};
-  std::unique_ptr<SplitStreams> peers_ = {};  ///< Raft's and Proa's own protocol on peer_port_
+  Ports ports_ = {};
+  std::shared_ptr<ListedAddresses> addresses_ = {};  ///< dials through ports_.peers
+  std::unique_ptr<SplitStreams> peers_ = {};  ///< Raft's and Proa's own protocol on ports_.peers
   std::shared_ptr<DataDirectory> data_ = {};
   std::unique_ptr<CallServer> calls_ = {};
   std::shared_ptr<ClusterBootstrap> bootstrap_ = {};  ///< until Raft runs
@@ -91,9 +89,7 @@ class ServerProcess {
   std::shared_ptr<BackupService> backups_ = {};
   std::shared_ptr<RaftReplica> replica_ = {};
   std::unique_ptr<RedisServer> redis_ = {};
-  std::shared_ptr<StreamLayer> http_port_ = {};  ///< nullptr without --http
-  std::unique_ptr<HttpService> http_ = {};       ///< nullptr without --http
-  std::size_t clients_max_ = 0;
+  std::unique_ptr<HttpService> http_ = {};  ///< nullptr without --http
   std::uint64_t disk_bytes_ = 0;
   AppliedSinceSnapshot since_snapshot_ = {};
   Subscription events_ = {};

@@ -65,6 +65,7 @@ Result<void> save(StableStore& store, const HardState& state) {
   std::vector<KeyValue> values;
   values.push_back(number(kCurrentTermKey, state.term.value));
   values.push_back(term_and_index(kRepairFloorKey, state.repair_floor));
+  values.push_back(term_and_index(kTornFloorKey, state.torn_floor));
   values.push_back(number(kCatchUpKey, state.catch_up_to.value));
   if (state.vote) {
     values.push_back(number(kLastVoteTermKey, state.term.value));
@@ -79,10 +80,12 @@ Result<HardState> load_hard_state(const StableStore& store) {
   PROA_TRY(const std::uint64_t term, load_number(store, kCurrentTermKey));
   PROA_TRY(const std::uint64_t vote_term, load_number(store, kLastVoteTermKey));
   PROA_TRY(std::optional<LogPosition> repair_floor, load_position(store, kRepairFloorKey));
+  PROA_TRY(std::optional<LogPosition> torn_floor, load_position(store, kTornFloorKey));
   PROA_TRY(const std::uint64_t cluster, load_number(store, kClusterKey));
   PROA_TRY(const std::uint64_t catch_up_to, load_number(store, kCatchUpKey));
   HardState state{.term = {term},
                   .repair_floor = repair_floor,
+                  .torn_floor = torn_floor,
                   .cluster = {cluster},
                   .catch_up_to = {catch_up_to}};
   if (term == 0 || vote_term != term) return state;
