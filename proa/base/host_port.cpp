@@ -49,4 +49,21 @@ bool is_unspecified(std::string_view host) {
   return host.empty();
 }
 
+bool is_loopback(std::string_view host) {
+  const std::string text{host};
+  in_addr ipv4{};
+  if (::inet_pton(AF_INET, text.c_str(), &ipv4) == 1)
+    return ntohl(ipv4.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+  in6_addr ipv6{};
+  if (::inet_pton(AF_INET6, text.c_str(), &ipv6) != 1) return false;
+  constexpr std::size_t kFirstOfIpv4 = 12;
+  return IN6_IS_ADDR_LOOPBACK(&ipv6) ||
+         (IN6_IS_ADDR_V4MAPPED(&ipv6) && ipv6.s6_addr[kFirstOfIpv4] == IN_LOOPBACKNET);
+}
+
+bool is_loopback_address(std::string_view address) {
+  const auto parsed = parse_host_port(address);
+  return parsed && is_loopback(parsed->host);
+}
+
 }  // namespace proa

@@ -21,4 +21,10 @@ std::string to_string(const HostPort& address);           ///< brackets around a
 /// Empty, 0.0.0.0 or `::`: a server can listen on it, but no client can connect to it.
 bool is_unspecified(std::string_view host);
 
+/// An IP address that only this machine reaches, also in the form `::ffff:127.0.0.1`. False for a
+/// host name.
+bool is_loopback(std::string_view host);
+/// The same for `host:port`, such as Stream::remote(). False for any other text.
+bool is_loopback_address(std::string_view address);
+
 }  // namespace proa

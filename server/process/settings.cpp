@@ -80,8 +80,29 @@ Result<void> set_peer_listen(Settings& settings, std::string_view value) {
   return {};
 }
 
+/// For a setting that protects the server. A variable that is not set gives an empty value.
+Result<void> check_not_empty(std::string_view value, const std::string& wanted) {
+  if (!value.empty()) return {};
+  return invalid("it is empty; give " + wanted + ", or remove the setting to run without");
+}
+
 Result<void> set_tls(Settings& settings, std::string_view value) {
+  PROA_TRY(check_not_empty(value, "the directory with the certificates"));
   settings.tls = value;
+  return {};
+}
+
+Result<void> set_password(Settings& settings, std::string_view value) {
+  PROA_TRY(check_not_empty(value, "a password"));
+  settings.password = value;
+  return {};
+}
+
+Result<void> set_password_file(Settings& settings, std::string_view value) {
+  PROA_TRY(check_not_empty(value, "the file with the password"));
+  if (!settings.password.empty())
+    return invalid("--password or PROA_PASSWORD gives a password too; remove one of them");
+  PROA_TRY(settings.password, read_password_file(std::string{value}));
   return {};
 }
 
@@ -150,6 +171,20 @@ Result<Enumeration> one_of(const std::array<std::pair<std::string_view, Enumerat
   return invalid(in_quotes(value) + " is not one of " + allowed);
 }
 
+Result<bool> parse_switch(std::string_view value) {
+  constexpr std::array<std::pair<std::string_view, bool>, 6> kWords{
+      {{"true", true}, {"yes", true}, {"1", true}, {"false", false}, {"no", false}, {"0", false}}};
+  std::string word{value};
+  std::ranges::transform(word, word.begin(), in_lower_case);
+  return one_of(kWords, word);
+}
+
+Result<void> set_trust_network(Settings& settings, std::string_view value) {
+  if (value.empty()) return {};
+  PROA_TRY(settings.trust_network, parse_switch(value));
+  return {};
+}
+
 Result<void> set_log_level(Settings& settings, std::string_view value) {
   constexpr std::array<std::pair<std::string_view, LogLevel>, 5> kLevels{{
       {"trace", LogLevel::trace},
@@ -182,7 +217,7 @@ Result<void> set_disk(Settings& settings, std::string_view value) {
   return {};
 }
 
-constexpr std::array<Setting, 19> kSettings{{
+constexpr auto kSettings = std::to_array<Setting>({
     {"name", "NAME", "name of this server, unique in the cluster", set_name},
     {"data", "DIR", "data directory, created if it does not exist", set_data},
     {"cluster", "N1=H1:7401,...",
@@ -190,6 +225,11 @@ constexpr std::array<Setting, 19> kSettings{{
      "give all servers the same list, in the same order",
      set_cluster},
     {"listen", "HOST:PORT", "address for Redis clients (127.0.0.1:7400)", set_listen},
+    {"password", "TEXT",
+     "password of Redis clients; other users of this machine can read a flag, so prefer the "
+     "environment or a file (none: only clients of this machine are served)",
+     set_password},
+    {"password_file", "FILE", "file with the password of Redis clients", set_password_file},
     {"memory_limit", "SIZE",
      "refuse commands that need memory when data and clients use more than this, for example 512mb "
      "(0, no limit)",
@@ -206,6 +246,10 @@ constexpr std::array<Setting, 19> kSettings{{
     {"tls_name", "NAME",
      "name that the certificates of all servers have (the host of their address in --cluster)",
      set_tls_name},
+    {"trust_network", "",
+     "serve other machines without TLS and without a password; all that reach a port can then read "
+     "and change the data",
+     set_trust_network},
     {"heartbeat", "TIME",
      "a follower starts an election after this time without contact to the leader (500ms)",
      set_heartbeat},
@@ -224,7 +268,7 @@ constexpr std::array<Setting, 19> kSettings{{
      set_log_level},
     {"log_file", "FILE", "file to append the log to (standard error)", set_log_file},
     {"test_disk", "KIND", "", set_disk},
-}};
+});
 
 struct Source {
   std::string_view title;

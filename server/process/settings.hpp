@@ -26,6 +26,8 @@ struct Settings {
   std::string peer_listen = {};           ///< for other servers; empty: as in `cluster`
   std::string tls = {};                   ///< directory with certificates; empty: no encryption
   std::string tls_name = {};              ///< TlsOptions::server_name
+  std::string password = {};              ///< of Redis clients; empty: none. Never print it.
+  bool trust_network = false;             ///< other machines need no TLS and no password
   Duration heartbeat = std::chrono::milliseconds{500};
   Duration election = std::chrono::milliseconds{500};
   std::optional<std::uint64_t> snapshot_entries = {};  ///< nothing: set_snapshot_thresholds
@@ -47,7 +49,7 @@ struct Settings {
 /// environment variable `PROA_PEER_LISTEN`.
 struct Setting {
   std::string_view key;
-  std::string_view value;    ///< placeholder for the value, for --help
+  std::string_view value;    ///< placeholder for --help; empty: the flag alone means `true`
   std::string_view summary;  ///< one line for --help; empty: for tests, --help leaves it out
   Result<void> (*apply)(Settings& settings, std::string_view value);
 };
@@ -63,6 +65,10 @@ using Values = std::map<std::string, std::string, std::less<>>;
 /// Reads a TOML file. Errors: io_error; invalid_config, with file and line and, for an unknown key,
 /// the most similar known one.
 Result<Values> read_settings_file(const std::string& path);
+
+/// The one line of a file, without its line end and a byte order mark. Errors: io_error,
+/// invalid_config; they show nothing of the content.
+Result<std::string> read_password_file(const std::string& path);
 
 /// A flag wins over the environment, the environment over the file, the file over the default.
 /// Errors: invalid_config, with the source of the value, the value and the allowed ones.

@@ -36,13 +36,21 @@ TEST(Settings, AFlagWinsOverTheEnvironmentAndTheEnvironmentOverTheFile) {
   EXPECT_EQ(settings.self()->address, ServerAddress{"h1:7401"});
 }
 
-TEST(Settings, AnEmptyValueThatHidesAnotherGivesAWarning) {
-  const Settings settings = make_settings(good(), {{"tls", ""}}, {{"tls", "/tls"}}).value();
-  EXPECT_FALSE(settings.tls_options());
-  EXPECT_THAT(settings.warnings,
-              ::testing::ElementsAre("PROA_TLS is empty, so the server runs without tls in the "
-                                     "settings file (/tls)"));
-  EXPECT_TRUE(make_settings(good(), {{"tls", ""}}, {}).value().warnings.empty());
+TEST(Settings, AnEmptyValueNeverTurnsAProtectionOff) {
+  EXPECT_THAT(make_settings(good(), {{"tls", ""}}, {{"tls", "/tls"}}).error().detail,
+              HasSubstr("PROA_TLS: it is empty"));
+  for (const char* const key : {"tls", "password", "password_file"})
+    EXPECT_THAT(refusal_of(key, ""), HasSubstr("it is empty")) << key;
+}
+
+TEST(Settings, TheNetworkIsTrustedOnlyOnAClearYes) {
+  const auto trusts = [](const char* value) {
+    return make_settings(good(), {{"trust_network", value}}, {}).value().trust_network;
+  };
+  EXPECT_FALSE(make_settings(good(), {}, {})->trust_network);
+  EXPECT_TRUE(trusts("true") && trusts("1") && trusts("Yes"));
+  EXPECT_FALSE(trusts("false") || trusts("0") || trusts(""));
+  EXPECT_THAT(refusal_of("trust_network", "never"), HasSubstr("is not one of true"));
 }
 
 TEST(Settings, AFlagIsNotTheValueOfAnother) {
@@ -156,6 +164,31 @@ TEST_F(SettingsFile, HasStringsNumbersAndLists) {
   const auto values = read("name = \"n1\"\ntrailing = 100\ncluster = [\"n1=h1:1\", \"n2=h2:1\"]\n");
   ASSERT_TRUE(values) << values.error().detail;
   EXPECT_EQ(*values, (Values{{"name", "n1"}, {"trailing", "100"}, {"cluster", "n1=h1:1,n2=h2:1"}}));
+}
+
+TEST_F(SettingsFile, ASwitchIsABoolean) {
+  EXPECT_EQ(read("trust_network = true\n").value(), (Values{{"trust_network", "true"}}));
+}
+
+TEST_F(SettingsFile, AnErrorShowsNothingOfAPassword) {
+  for (const char* const line : {"password = topsecret\n", "password = 0x10\n"})
+    EXPECT_THAT(read(line).error().detail, ::testing::EndsWith("between single quotes")) << line;
+}
+
+TEST_F(SettingsFile, APasswordFileIsReadAsEditorsSaveIt) {
+  Values flags = good();
+  flags["password_file"] = path;
+  const auto password_in = [&](const std::string& text) {
+    std::ofstream{path} << text;
+    const auto settings = make_settings(flags, {}, {});
+    return settings ? settings->password : settings.error().detail;
+  };
+  for (const char* const text : {"se cret", "se cret\n", "\xef\xbb\xbfse cret\r\n\r\n"})
+    EXPECT_EQ(password_in(text), "se cret");
+  EXPECT_THAT(password_in("\n"), HasSubstr("is empty"));
+  EXPECT_THAT(password_in("one\ntwo\n"), HasSubstr("has several lines"));
+  flags["password"] = "other";
+  EXPECT_THAT(password_in("secret"), HasSubstr("remove one of them"));
 }
 
 TEST_F(SettingsFile, AnErrorNamesTheLineAndTheMostSimilarKey) {
