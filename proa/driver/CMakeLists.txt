@@ -10,7 +10,7 @@ proa_library(driver
           forward/leader_link.cpp
           log/hard_state.cpp log/log_cache.cpp log/log_writer.cpp log/read_entries.cpp log/slow_writes.cpp
           peers/header_check.cpp peers/open_requests.cpp peers/peer_link.cpp peers/peer_links.cpp
-          rounds/proposal_batcher.cpp rounds/proposer.cpp
+          rounds/cluster_clock.cpp rounds/proposal_batcher.cpp rounds/proposer.cpp
           rounds/round_times.cpp
           snapshots/snapshot_installer.cpp snapshots/snapshot_pause.cpp snapshots/snapshot_receiver.cpp
           snapshots/snapshot_sender.cpp snapshots/snapshot_taker.cpp snapshots/state_copier.cpp
@@ -24,7 +24,7 @@ proa_library(driver
           log/hard_state_test.cpp log/log_cache_test.cpp log/read_entries_test.cpp
           log/slow_writes_test.cpp
           peers/header_check_test.cpp peers/peer_link_test.cpp
-          rounds/proposal_batcher_test.cpp
+          rounds/cluster_clock_test.cpp rounds/proposal_batcher_test.cpp
           snapshots/snapshot_installer_test.cpp snapshots/snapshot_pause_test.cpp
           snapshots/snapshot_taker_test.cpp snapshots/user_restore_test.cpp
           tests/driver_calls_test.cpp tests/driver_forwarding_test.cpp tests/driver_installs_test.cpp

@@ -33,7 +33,8 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
       state_metrics_(parts_.config.metrics),
       load_metrics_(parts_.config.metrics, parts_.runtime->now()),
       log_cache_(next(view_.last_log.index)),
-      requests_({.runtime = parts_.runtime, .metrics = parts_.config.metrics}, *this),
+      clock_(std::make_shared<ClusterClock>(parts_.runtime, parts_.config.logger)),
+      requests_({.runtime = parts_.runtime, .metrics = parts_.config.metrics}, *clock_, *this),
       writer_({.runtime = parts_.runtime,
                .logs = parts_.logs,
                .stable = parts_.stable,
@@ -58,6 +59,7 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
                 {.core = core_,
                  .log_cache = log_cache_,
                  .callers = callers_,
+                 .clock = *clock_,
                  .turn = *this,
                  .forwarder = forwarders_ ? &forwarders_->commands : nullptr}),
       applier_({.runtime = parts_.runtime,
@@ -117,6 +119,7 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
               .reader_lane = *lanes_.reader,
               .snapshot_lane = *lanes_.snapshot,
               .snapshot_taker = snapshot_taker_,
+              .clock = *clock_,
               .turn = *this},
              parts_.transport),
       deadline_(parts_.runtime,
@@ -154,10 +157,30 @@ Driver::~Driver() { PROA_ASSERT(life_ == Life::ended || parts_.runtime->ended())
 
 Result<void> Driver::start() {
   if (parts_.probe != nullptr) parts_.probe->restored(parts_.restored);
+  read_log_time();
   PROA_TRY(parts_.transport->start(*this));
   snapshot_taker_.start();
   request_turn();
   return {};
+}
+
+/// An entry that cannot be read is reported when the state machine or a peer needs it.
+void Driver::read_log_time() {
+  if (parts_.restored.snapshot) snapshot_time_ = parts_.restored.snapshot->log_time;
+  clock_->restart_log(snapshot_time_);
+  const LogIndex last = view_.last_log.index;
+  if (last <= view_.snapshot.index && snapshot_time_ != 0) return;
+  if (parts_.restored.log.log.entries.empty()) return;
+  if (const auto entries = parts_.logs->read({last, last}, 1)) clock_->raise(*entries);
+}
+
+void Driver::follow_view(Instant now) {
+  core_.refresh(view_);
+  if (std::exchange(clock_revision_, view_.configurations_revision) !=
+      view_.configurations_revision) {
+    clock_->set_voters(view_.latest_configuration.configuration, parts_.config.local_id);
+  }
+  clock_->follow(now, core_.leads());
 }
 
 void Driver::step(const core::Input& input) {
@@ -193,7 +216,7 @@ void Driver::end_input() {
   const Instant now = parts_.runtime->now();
   proposer_.propose(now);
   core::Effects effects = core_.take_effects();
-  core_.refresh(view_);
+  follow_view(now);
   if (parts_.probe != nullptr) parts_.probe->taken(effects, view_);
   state_metrics_.on_effects(effects, view_);
   measure_progress(now);
@@ -283,8 +306,7 @@ void Driver::carry_out(core::Effects& effects) {
   start_queries();  // before commands that they need not see
   if (core_.leads()) apply_next();
   writer_.start_next();
-  if (effects.install) installer_.start(*effects.install, requests_.snapshot_of(*effects.install));
-  if (effects.restore && user_restore_.busy()) user_restore_.copy(*effects.restore);
+  start_restores(effects);
   if (effects.compact) writer_.truncate_prefix(*effects.compact);
   if (!user_restore_.busy()) snapshot_taker_.start_next();
   apply_next();
@@ -311,6 +333,19 @@ void Driver::carry_out(core::Effects& effects) {
   log_cache_.release(unneeded);
 }
 
+/// After a user's restore, the time of the log begins again at the cluster's clock.
+void Driver::start_restores(const core::Effects& effects) {
+  if (effects.install) {
+    const IncomingSnapshot& incoming = requests_.snapshot_of(*effects.install);
+    snapshot_time_ = incoming.request.snapshot.log_time;
+    installer_.start(*effects.install, incoming);
+  }
+  if (effects.restore && user_restore_.busy()) {
+    snapshot_time_ = 0;
+    user_restore_.copy(*effects.restore);
+  }
+}
+
 void Driver::report(const core::Incident& incident) {
   listener_->on_incident(incident);
   if (!forwarders_ || incident.kind != core::Incident::Kind::commit_contradicted) return;
@@ -335,12 +370,15 @@ void Driver::append(const std::vector<core::Appended>& appended) {
       user_restore_.on_appended(own->first_proposal);
     } else if (const auto* restarted = std::get_if<core::LogRestarted>(&part)) {
       log_cache_.restart(next(restarted->after.index));
+      clock_->restart_log(snapshot_time_);
     } else {
       const auto& received = std::get<core::ReceivedEntries>(part);
       if (!callers_.entries().takes(received.entries.first)) {
         callers_.fail_entries_from(received.entries.first, leadership_lost_error(view_));
       }
-      append(requests_.entries_of(received.request).sub(received.entries));
+      const EntryView entries = requests_.entries_of(received.request).sub(received.entries);
+      clock_->raise(entries);
+      append(entries);
     }
   }
   requests_.forget_entries();
@@ -429,7 +467,8 @@ SnapshotPoint Driver::snapshot_point() const {
           .configuration = now.committed_configuration,
           .newest = now.snapshot,
           .last_log = now.last_log.index,
-          .durable = now.durable_index};
+          .durable = now.durable_index,
+          .log_time = clock_->log_time()};
 }
 
 ResourceUse Driver::resource_use() const {

@@ -18,6 +18,7 @@
 #include "proa/driver/peers/header_check.hpp"
 #include "proa/driver/peers/open_requests.hpp"
 #include "proa/driver/peers/peer_links.hpp"
+#include "proa/driver/rounds/cluster_clock.hpp"
 #include "proa/driver/rounds/proposer.hpp"
 #include "proa/driver/snapshots/snapshot_installer.hpp"
 #include "proa/driver/snapshots/snapshot_taker.hpp"
@@ -88,6 +89,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   ClusterId cluster() const {
     return core_.cluster() != ClusterId{} ? core_.cluster() : cluster_of_leader_;
   }
+  const std::shared_ptr<ClusterClock>& clock() const { return clock_; }  ///< any thread
   /// Config::published of a leader, for errors that name it.
   void set_leader_published(ServerId leader, std::string text);
 
@@ -122,12 +124,15 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void request_turn() override;
   void request_turn(Instant now);
   void at_turn_end(Fn<void()> task) override;
+  void read_log_time();
+  void follow_view(Instant now);
   void end_input();
   void run_turn_end_tasks();
   void end_turn();
   void measure_progress(Instant now);
   void measure_turn();
   void carry_out(core::Effects& effects);
+  void start_restores(const core::Effects& effects);
   void report(const core::Incident& incident);
   void apply_next();
   void append(const std::vector<core::Appended>& appended);
@@ -190,6 +195,9 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   StateMetrics state_metrics_;
   LoadMetrics load_metrics_;
   LogCache log_cache_;
+  const std::shared_ptr<ClusterClock> clock_;
+  std::optional<std::uint64_t> clock_revision_ = {};  ///< of the configuration that `clock_` has
+  std::uint64_t snapshot_time_ = 0;  ///< of the snapshot that may replace the log next
   RefusedSenders refused_senders_;
   ClusterId cluster_of_leader_ = {};
   OpenRequests requests_;

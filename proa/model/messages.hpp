@@ -17,6 +17,9 @@ namespace proa {
 struct MessageHeader {
   std::optional<ClusterId> cluster = {};  ///< of the sender; 0: it does not know it yet
   ServerId server = {};  ///< the server that a request is meant for, or that replies; may be empty
+  /// Nanoseconds since 1970; 0: not told. In a heartbeat, the cluster's clock. In a reply to one or
+  /// to a request for a vote, the wall clock of the server that replies.
+  std::uint64_t clock = 0;
   friend bool operator==(const MessageHeader&, const MessageHeader&) = default;
 };
 

@@ -23,6 +23,9 @@ struct SnapshotMeta {
   // never leaves one without the other.
   ClusterId cluster = {};     ///< of the leader; 0: unknown, or no leader's snapshot
   LogIndex catch_up_to = {};  ///< see HardState
+
+  /// No entry in the snapshot has a later time. Nanoseconds since 1970; 0: unknown.
+  std::uint64_t log_time = 0;
   friend bool operator==(const SnapshotMeta&, const SnapshotMeta&) = default;
 };
 

@@ -45,7 +45,7 @@ class Runtime {
   virtual ~Runtime() = default;
 
   virtual Instant now() const = 0;          ///< any thread; does not stop while the machine sleeps
-  virtual WallTime wall_clock() const = 0;  ///< any thread; for Entry::appended_at only
+  virtual WallTime wall_clock() const = 0;  ///< any thread; may jump, see Raft::now
   virtual Executor& loop() = 0;             ///< any thread may post; runs sockets, timers, protocol
   virtual std::unique_ptr<LaneExecutor> make_lane(Lane lane) = 0;  ///< its OS thread may change
   /// Runs `task` on the loop and returns after that turn and two more, in which ~Raft lets the last

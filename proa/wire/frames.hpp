@@ -40,6 +40,8 @@ struct RpcHeader {
   std::optional<std::uint64_t> digest = {};
   std::optional<std::uint64_t> state_needed = {};
   std::optional<std::uint64_t> doubt = {};
+  std::optional<std::uint64_t> clock = {};     ///< MessageHeader::clock
+  std::optional<std::uint64_t> log_time = {};  ///< in InstallSnapshot: SnapshotMeta::log_time
 
   /// Proa's own fields, in the order in which they are written.
   template <class Header, class Visit>
@@ -53,6 +55,8 @@ struct RpcHeader {
     visit_field("ProaDigest", header.digest);
     visit_field("ProaStateNeeded", header.state_needed);
     visit_field("ProaDoubt", header.doubt);
+    visit_field("ProaClock", header.clock);
+    visit_field("ProaLogTime", header.log_time);
   }
   friend bool operator==(const RpcHeader&, const RpcHeader&) = default;
 };

@@ -43,11 +43,14 @@ RpcHeader header_of(const Sender& sender, const MessageHeader& header) {
           .id = sender.id.value,
           .addr = sender.address.value,
           .cluster = number_of(header.cluster),
-          .to = header.server.value.empty() ? Text{} : Text{header.server.value}};
+          .to = header.server.value.empty() ? Text{} : Text{header.server.value},
+          .clock = unless_zero(header.clock)};
 }
 
 MessageHeader header_of_request(const RpcHeader& header) {
-  return {.cluster = cluster_of(header), .server = {header.to.value_or("")}};
+  return {.cluster = cluster_of(header),
+          .server = {header.to.value_or("")},
+          .clock = header.clock.value_or(0)};
 }
 
 /// The header of a reply. `local` is the name that the transport has for this server.
@@ -55,7 +58,8 @@ RpcHeader header_of_reply(const MessageHeader& header, const Sender& local) {
   return {.protocol_version = kProtocolVersion,
           .id = header.server.value.empty() ? local.id.value : header.server.value,
           .addr = local.address.value,
-          .cluster = number_of(header.cluster)};
+          .cluster = number_of(header.cluster),
+          .clock = unless_zero(header.clock)};
 }
 
 /// For replies whose header hashicorp/raft leaves empty.
@@ -65,7 +69,9 @@ RpcHeader short_header_of_reply(const MessageHeader& header) {
 }
 
 MessageHeader header_of_reply(const RpcHeader& header) {
-  return {.cluster = cluster_of(header), .server = {header.id.value_or("")}};
+  return {.cluster = cluster_of(header),
+          .server = {header.id.value_or("")},
+          .clock = header.clock.value_or(0)};
 }
 
 Result<void> check_version(const RpcHeader& header) {
@@ -255,7 +261,8 @@ Result<ArrivedMessage> message_of(InstallSnapshotRequestFrame&& frame) {
       .snapshot = {.version = frame.snapshot_version,
                    .last = {Term{frame.last_log_term}, LogIndex{frame.last_log_index}},
                    .configuration = std::move(configuration),
-                   .size = static_cast<std::uint64_t>(frame.size)},
+                   .size = static_cast<std::uint64_t>(frame.size),
+                   .log_time = frame.header.log_time.value_or(0)},
       .header = header_of_request(frame.header),
       .leader_commit = LogIndex{frame.header.leader_commit.value_or(0)}}};
 }
@@ -266,6 +273,7 @@ InstallSnapshotRequestFrame frame_of(const InstallSnapshotRequest& request) {
   PROA_ASSERT(snapshot.size <= static_cast<std::uint64_t>(INT64_MAX));
   RpcHeader header = header_of(request.leader, request.header);
   header.leader_commit = unless_zero(request.leader_commit.value);
+  header.log_time = unless_zero(snapshot.log_time);
   return {.header = std::move(header),
           .snapshot_version = SnapshotMeta::kVersion,
           .term = request.term.value,

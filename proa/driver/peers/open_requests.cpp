@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
+#include "proa/driver/peers/header_check.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::driver {
@@ -21,7 +22,11 @@ std::string_view metric_of(const TimeoutNowRequest&) { return {}; }
 void OpenRequests::receive(Request&& request, Respond respond) {
   const std::string_view metric =
       std::visit([](const auto& message) { return metric_of(message); }, request);
-  const core::RequestId id = add({.respond = std::move(respond), .metric = metric});
+  const auto* append = std::get_if<AppendEntriesRequest>(&request);
+  if (append != nullptr) clock_.on_heartbeat(append->header.clock);
+  const core::RequestId id = add({.respond = std::move(respond),
+                                  .metric = metric,
+                                  .tells_clock = append == nullptr || append->heartbeat});
   std::visit([&](auto& message) { step(id, std::move(message)); }, request);
 }
 
@@ -88,6 +93,7 @@ void OpenRequests::answer(core::RequestId id, Result<Reply> reply) {
   if (!open.metric.empty()) {
     parts_.metrics->add_time(open.metric, parts_.runtime->now() - open.received_at);
   }
+  if (reply && open.tells_clock) header_of(*reply).clock = clock_.for_reply();
   open.respond(std::move(reply));
 }
 

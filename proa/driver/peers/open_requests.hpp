@@ -7,6 +7,7 @@
 
 #include "proa/base/metrics.hpp"
 #include "proa/core/effects.hpp"
+#include "proa/driver/rounds/cluster_clock.hpp"
 #include "proa/driver/snapshots/snapshot_receiver.hpp"
 #include "proa/driver/turn/turn.hpp"
 #include "proa/port/transport.hpp"
@@ -22,8 +23,9 @@ struct OpenRequestsParts {
 /// number. Threads: the loop.
 class OpenRequests {
  public:
-  /// `turn` must outlive this.
-  OpenRequests(OpenRequestsParts parts, Turn& turn) : parts_(std::move(parts)), turn_(turn) {}
+  /// `clock` and `turn` must outlive this.
+  OpenRequests(OpenRequestsParts parts, ClusterClock& clock, Turn& turn)
+      : parts_(std::move(parts)), clock_(clock), turn_(turn) {}
 
   std::size_t size() const { return open_.size(); }
 
@@ -51,6 +53,7 @@ class OpenRequests {
     std::optional<IncomingSnapshot> snapshot = {};
     std::string_view metric = {};  ///< for the time until the answer; empty: none
     Instant received_at = {};
+    bool tells_clock = false;  ///< the reply does
   };
   struct ReceivedEntries {
     core::RequestId id = {};
@@ -62,6 +65,7 @@ class OpenRequests {
   void step(core::RequestId id, AppendEntriesRequest request);
 
   OpenRequestsParts parts_;
+  ClusterClock& clock_;
   Turn& turn_;
   std::map<core::RequestId, Open> open_;
   std::vector<ReceivedEntries> received_entries_;  ///< in this turn

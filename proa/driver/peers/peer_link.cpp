@@ -36,6 +36,8 @@ void PeerLink::send(core::SendRequest request) {
 
 bool PeerLink::transmit(Channel channel, Request request, const core::Sent& sent) {
   header_of(request) = header();
+  if (sent.kind == core::SentKind::heartbeat)
+    header_of(request).clock = around_.clock.for_heartbeat();
   Respond done = [weak = weak_from_this(), channel](Result<Reply> reply) {
     if (const auto self = weak.lock()) self->on_reply(channel, std::move(reply));
   };
@@ -58,6 +60,7 @@ void PeerLink::on_reply(Channel channel, Result<Reply> reply) {
   if (!check(reply)) peer_->drop_connection(channel);
   if (!reply) return step_failure(sent, is_refusal(reply.error()), is_other_cluster);
   measure(sent);
+  around_.clock.on_reply(id_, header_of(*reply).clock, sent.sent_at);
   step_reply(sent, *std::move(reply));
 }
 

@@ -8,6 +8,7 @@
 #include "proa/base/metrics.hpp"
 #include "proa/core/consensus.hpp"
 #include "proa/driver/log/log_cache.hpp"
+#include "proa/driver/rounds/cluster_clock.hpp"
 #include "proa/driver/rounds/proposal_batcher.hpp"
 #include "proa/driver/snapshots/snapshot_sender.hpp"
 #include "proa/driver/snapshots/snapshot_taker.hpp"
@@ -49,6 +50,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
     LaneExecutor& reader_lane;
     LaneExecutor& snapshot_lane;
     SnapshotTaker& snapshot_taker;
+    ClusterClock& clock;
     Turn& turn;
   };
   PeerLink(PeerLinkParts parts, Surroundings around, const Server& server,

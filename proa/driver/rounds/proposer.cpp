@@ -98,7 +98,7 @@ Proposal* Proposer::submitted(core::ProposalId id) {
 }
 
 EntryView Proposer::encode(const core::OwnEntries& own) {
-  const WallTime appended_at = parts_.runtime->wall_clock();
+  const WallTime appended_at = around_.clock.now();
   const std::size_t first = encoded_.size();
   for (std::uint32_t position = 0; position < own.count; ++position) {
     NewEntry& entry = encoded_.emplace_back(own.first + position, own.term, own.kind, appended_at);

@@ -9,6 +9,7 @@
 #include "proa/driver/callers/pending_callers.hpp"
 #include "proa/driver/forward/command_forwarder.hpp"
 #include "proa/driver/log/log_cache.hpp"
+#include "proa/driver/rounds/cluster_clock.hpp"
 #include "proa/driver/rounds/proposal_batcher.hpp"
 #include "proa/driver/rounds/round_times.hpp"
 #include "proa/driver/turn/deadline_timer.hpp"
@@ -36,6 +37,7 @@ class Proposer {
     core::Consensus& core;
     LogCache& log_cache;
     PendingCallers& callers;
+    ClusterClock& clock;
     Turn& turn;
     CommandForwarder* forwarder = nullptr;  ///< for proposals while this server does not lead
   };

@@ -211,7 +211,8 @@ void SnapshotTaker::on_view(std::shared_ptr<Job> job) {
   replaces_ = false;
   served_ = std::exchange(waiting_, {});
   if (!job->view) return finish(fail(std::move(job->view).error()));
-  job->meta = {.last = point.applied, .configuration = point.configuration};
+  job->meta = {
+      .last = point.applied, .configuration = point.configuration, .log_time = point.log_time};
   if (!(*job->view)->is_copy()) {
     around_.applier.pause();
     ++pauses_;

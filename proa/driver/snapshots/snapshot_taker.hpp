@@ -24,7 +24,8 @@ struct SnapshotPoint {
   ConfigurationAt configuration = {};  ///< the committed one, perhaps of a later entry
   LogPosition newest = {};             ///< the end of the newest stored snapshot
   LogIndex last_log = {};
-  LogIndex durable = {};  ///< of the log; before `applied` only with Config::apply_before_sync
+  LogIndex durable = {};       ///< of the log; before `applied` only with Config::apply_before_sync
+  std::uint64_t log_time = 0;  ///< see SnapshotMeta
 
   /// A snapshot holds the configuration in force at its end.
   bool has_configuration() const { return configuration.index <= applied.index; }
