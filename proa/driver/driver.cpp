@@ -14,6 +14,8 @@ namespace {
 constexpr std::uint64_t kTurnsPerReport = 16;
 /// A snapshot leaves out at most this many no-ops and barriers at the end of the log.
 constexpr std::uint64_t kEntriesWithoutChangeMax = 8192;
+/// Between two searches for callers that wait no more.
+constexpr Duration kDropPause = std::chrono::milliseconds{100};
 
 }  // namespace
 
@@ -210,10 +212,28 @@ void Driver::at_turn_end(Fn<void()> task) {
   request_turn();
 }
 
+void Driver::drop_unwanted(Instant now) {
+  std::vector<WithdrawCall> withdrawals = callers_.take_withdrawals();
+  if (withdrawals.empty() && now < drop_at_) return;
+  drop_at_ = now + kDropPause;
+  Unwanted unwanted;
+  for (const WithdrawCall& call : withdrawals)
+    unwanted.clients.insert(call.client);
+  proposer_.drop(unwanted);
+  callers_.drop_given_up();
+  if (forwarders_) {
+    forwarders_->commands.drop(unwanted);
+    forwarders_->calls.drop_given_up();
+  }
+  for (WithdrawCall& call : withdrawals)
+    complete_at_turn_end<void>(std::move(call.promise), {});
+}
+
 void Driver::end_input() {
   turn_requested_ = false;
   if (!running()) return;
   const Instant now = parts_.runtime->now();
+  drop_unwanted(now);
   proposer_.propose(now);
   core::Effects effects = core_.take_effects();
   follow_view(now);

@@ -126,6 +126,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void at_turn_end(Fn<void()> task) override;
   void read_log_time();
   void follow_view(Instant now);
+  void drop_unwanted(Instant now);
   void end_input();
   void run_turn_end_tasks();
   void end_turn();
@@ -218,6 +219,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
 
   std::pair<ServerId, std::string> leader_published_ = {};
   std::vector<Fn<void()>> turn_end_tasks_;
+  Instant drop_at_ = {};  ///< the next search for callers that wait no more
   bool turn_requested_ = false;
   bool carrying_out_ = false;
   std::uint64_t turns_ = 0;  ///< counted with a probe only

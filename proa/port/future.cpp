@@ -46,6 +46,14 @@ void wait_for_result(std::atomic<Stage>& stage) {
   PROA_ASSERT(stage == Stage::complete);
 }
 
+Error deadline_error(Duration limit, bool was_held) {
+  return {.code = Errc::deadline,
+          .outcome = was_held ? Outcome::not_executed : Outcome::unknown,
+          .detail = "not complete within " + to_string(limit) +
+                    (was_held ? "; the command had not left this server, and is dropped"
+                              : "; the operation may go on")};
+}
+
 void wake_caller(std::atomic<Stage>& stage) {
   stage = Stage::complete;
   const long woken = ::syscall(SYS_futex, &stage, FUTEX_WAKE_PRIVATE, 1);

@@ -40,10 +40,14 @@ struct Shared {
 
   std::shared_ptr<Runtime> runtime;
   std::atomic<Stage> stage = Stage::open;
-  Executor* where = nullptr;  ///< nullptr: the loop, at the end of a turn
+  std::atomic<bool> is_given_up = false;  ///< the limit of Future::within has passed
+  bool is_held = false;                   ///< see Promise::set_held
+  Executor* where = nullptr;              ///< nullptr: the loop, at the end of a turn
   Fn<void(Result<T>)> callback;
   std::optional<Result<T>> result;  ///< last: it is large, and a callback usually does not need it
 };
+
+Error deadline_error(Duration limit, bool was_held);
 
 template <class T>
 void deliver(Executor* where, Fn<void(Result<T>)> callback, Result<T>&& result) {
@@ -80,8 +84,9 @@ class [[nodiscard]] Future {
   /// Runs `callback` on `where`, which must outlive the operation.
   void then(Executor& where, Fn<void(Result<T>)> callback) { set(&where, std::move(callback)); }
 
-  /// After `limit` the returned future completes with Errc::deadline and Outcome::unknown. The
-  /// operation itself continues.
+  /// After `limit` the returned future completes with Errc::deadline. A command that has not left
+  /// this server by then is dropped, with Outcome::not_executed. Otherwise the outcome is unknown:
+  /// reads and waits end soon, and other operations continue.
   Future within(Duration limit);
 
   /// That of the loop; nullptr if the Promise has none. Call it before get, then or within.
@@ -118,8 +123,9 @@ class [[nodiscard]] Future {
   std::shared_ptr<future_detail::Shared<T>> shared_;
 };
 
-/// Completes its future exactly once. Destroying an uncompleted promise asserts: its caller would
-/// wait for ever. Threads: complete is called on the loop, at the end of a turn.
+/// Completes its future exactly once. Destroying an uncompleted promise asserts, unless it is given
+/// up: its caller would wait for ever. Threads: complete is called on the loop, at the end of a
+/// turn.
 template <class T>
 class Promise {
  public:
@@ -129,13 +135,19 @@ class Promise {
       : shared_(std::make_shared<future_detail::Shared<T>>(std::move(runtime))) {}
   Promise(Promise&&) noexcept = default;
   Promise& operator=(Promise&& other) noexcept {
-    PROA_ASSERT(shared_ == nullptr);
+    PROA_ASSERT(shared_ == nullptr || is_given_up());
     shared_ = std::move(other.shared_);
     return *this;
   }
-  ~Promise() { PROA_ASSERT(shared_ == nullptr || abandoned()); }
+  ~Promise() { PROA_ASSERT(shared_ == nullptr || is_given_up() || abandoned()); }
 
   Future<T> future() const { return Future<T>{shared_}; }  ///< call once
+
+  /// The caller waits no more (Future::within), so this may be destroyed. Any thread.
+  bool is_given_up() const { return shared_->is_given_up.load(std::memory_order_relaxed); }
+  /// True: the operation has not begun, and its owner will not begin it once it is given up. On the
+  /// loop, or before the caller has the future.
+  void set_held(bool is_held) { shared_->is_held = is_held; }
 
   void complete(Result<T> result) {
     PROA_ASSERT(shared_ != nullptr);
@@ -170,6 +182,7 @@ Future<T> Future<T>::within(Duration limit) {
   struct Race {
     explicit Race(std::shared_ptr<Runtime> on) : promise(Promise<T>{std::move(on)}) {}
     std::optional<Promise<T>> promise;
+    std::weak_ptr<future_detail::Shared<T>> operation;
     TimerId timer = {};
     void finish(Result<T> result) {
       if (!promise.has_value()) return;
@@ -180,15 +193,15 @@ Future<T> Future<T>::within(Duration limit) {
   };
   const std::shared_ptr<Runtime> runtime = shared_->runtime;
   auto race = std::make_shared<Race>(runtime);
+  race->operation = shared_;
   Future limited = race->promise->future();
   runtime->loop().post([race, runtime = runtime.get(), limit] {
     if (!race->promise.has_value()) return;
     race->timer = runtime->start_timer(runtime->now() + limit, [race, runtime, limit] {
-      runtime->at_turn_end([race, limit] {
-        race->finish(fail(Error{
-            .code = Errc::deadline,
-            .outcome = Outcome::unknown,
-            .detail = "not complete within " + to_string(limit) + "; the operation goes on"}));
+      const auto operation = race->operation.lock();
+      if (operation != nullptr) operation->is_given_up = true;
+      runtime->at_turn_end([race, limit, was_held = operation != nullptr && operation->is_held] {
+        race->finish(fail(future_detail::deadline_error(limit, was_held)));
       });
     });
   });

@@ -49,6 +49,7 @@ class Query {
   virtual void run() = 0;
   virtual void complete() = 0;            ///< after run, at the end of a turn
   virtual void refuse(Error reason) = 0;  ///< at the end of a turn; drops the query's value
+  virtual bool is_given_up() const { return false; }  ///< see Promise; on the loop
 };
 
 template <class F>
@@ -76,6 +77,7 @@ class QueryOf final : public Query {
   void refuse(Error reason) override {
     if (promise_) take_promise().complete(fail(std::move(reason)));
   }
+  bool is_given_up() const override { return promise_ && promise_->is_given_up(); }
 
  private:
   Result<Value> call() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <variant>
@@ -84,6 +85,12 @@ struct WaitLeaderCall {
   Promise<Server> promise;
 };
 
+/// Fails the commands of a client that have not left this server.
+struct WithdrawCall {
+  std::uint64_t client = 0;
+  Promise<void> promise;
+};
+
 struct ReloadCall {
   ReloadableConfig config = {};
 };
@@ -91,6 +98,6 @@ struct ReloadCall {
 /// The calls of Raft's methods that are no proposals.
 using Call = std::variant<ChangeCall, VerifyCall, ReadIndexCall, ReadCall, TransferCall,
                           WaitAppliedCall, WaitLeaderCall, ReloadCall, SnapshotCall, RestoreCall,
-                          OpenSnapshotCall, BootstrapCall>;
+                          OpenSnapshotCall, BootstrapCall, WithdrawCall>;
 
 }  // namespace proa::driver

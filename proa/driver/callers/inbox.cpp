@@ -1,6 +1,7 @@
 #include "proa/driver/callers/inbox.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -19,6 +20,7 @@ struct LimitOf {
   std::size_t operator()(const ReadCall&) const { return limits.waiting_calls; }
   std::size_t operator()(const WaitAppliedCall&) const { return limits.waiting_calls; }
   std::size_t operator()(const WaitLeaderCall&) const { return limits.waiting_calls; }
+  std::size_t operator()(const WithdrawCall&) const { return kOpenCallsMax; }
   std::size_t operator()(const ReloadCall&) const { return limits.change_calls; }
   std::size_t operator()(const SnapshotCall&) const { return limits.snapshot_calls; }
   std::size_t operator()(const RestoreCall&) const { return limits.restore_calls; }
@@ -33,6 +35,12 @@ bool Inbox::fits(const State& state, const Proposal& proposal) const {
          proposal.bytes() <= limits_.proposal_bytes - state.proposal_bytes;
 }
 
+void Inbox::hold(State& state, Proposal&& proposal) {
+  set_held(proposal.waiter, true);
+  state.proposal_bytes += proposal.bytes();
+  state.proposals.push_back(std::move(proposal));
+}
+
 Inbox::Pushed Inbox::wake_if(State& state, bool wanted) {
   if (!wanted || state.woken) return Pushed::taken;
   state.woken = true;
@@ -43,8 +51,7 @@ Inbox::Pushed Inbox::push(Proposal&& proposal) {
   return state_.with([&](State& state) {
     if (state.closed) return Pushed::closed;
     if (!fits(state, proposal)) return Pushed::full;
-    state.proposal_bytes += proposal.bytes();
-    state.proposals.push_back(std::move(proposal));
+    hold(state, std::move(proposal));
     return wake_if(state, state.proposals.size() >= state.wake_at);
   });
 }
@@ -53,10 +60,8 @@ Inbox::Pushed Inbox::push_all(std::span<Proposal> proposals, std::size_t& taken)
   taken = 0;
   return state_.with([&](State& state) {
     if (state.closed) return Pushed::closed;
-    while (taken < proposals.size() && fits(state, proposals[taken])) {
-      state.proposal_bytes += proposals[taken].bytes();
-      state.proposals.push_back(std::move(proposals[taken++]));
-    }
+    while (taken < proposals.size() && fits(state, proposals[taken]))
+      hold(state, std::move(proposals[taken++]));
     if (taken == 0) return Pushed::full;
     return wake_if(state, state.proposals.size() >= state.wake_at);
   });
@@ -97,6 +102,18 @@ std::size_t Inbox::take_proposals(std::size_t count_min, std::vector<Proposal>& 
       state.proposal_bytes += proposal.bytes();
     return state.proposals.size();
   });
+}
+
+std::vector<Proposal> Inbox::take_unwanted(const Unwanted& is_unwanted) {
+  std::vector<Proposal> unwanted;
+  state_.with([&](State& state) {
+    if (std::ranges::none_of(state.proposals, std::cref(is_unwanted))) return;
+    state.proposal_bytes = 0;
+    for (Proposal& proposal : std::exchange(state.proposals, {}))
+      is_unwanted(proposal) ? unwanted.push_back(std::move(proposal))
+                            : hold(state, std::move(proposal));
+  });
+  return unwanted;
 }
 
 std::vector<Call> Inbox::take_calls() {

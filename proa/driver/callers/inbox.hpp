@@ -24,7 +24,7 @@ struct InboxLimits {
 
 /// Carries proposals and calls from any thread to the loop. Each kind has its own limit. Proposals
 /// wait here while a round is uncommitted; the loop chooses the number of them that wakes it.
-/// Threads: any, but take_proposals, take_calls and close on the loop.
+/// Threads: any, but the take functions and close on the loop.
 class Inbox {
  public:
   enum class Pushed : std::uint8_t {
@@ -48,6 +48,7 @@ class Inbox {
   /// again.
   std::size_t take_proposals(std::size_t count_min, std::vector<Proposal>& into,
                              std::size_t count_max = SIZE_MAX, std::size_t bytes_max = SIZE_MAX);
+  std::vector<Proposal> take_unwanted(const Unwanted& is_unwanted);
   std::vector<Call> take_calls();
   struct Held {
     std::size_t proposals = 0;
@@ -69,6 +70,7 @@ class Inbox {
     bool closed = false;
   };
   bool fits(const State& state, const Proposal& proposal) const;
+  static void hold(State& state, Proposal&& proposal);
   static Pushed wake_if(State& state, bool wanted);
   std::size_t limit_of(const Call& call) const;
 

@@ -21,6 +21,12 @@ void fail_after_stop(std::shared_ptr<Query>& query) {
   query->refuse(shutdown_error(Outcome::not_executed));
 }
 
+template <class Caller>
+bool has_given_up(const Caller& caller) {
+  return caller.is_given_up();
+}
+bool has_given_up(const std::shared_ptr<Query>& query) { return query->is_given_up(); }
+
 }  // namespace
 
 core::ProposalId PendingCallers::new_ids(std::size_t count) {
@@ -218,6 +224,17 @@ void PendingCallers::on_turn_end(const core::View& view) {
     promise.complete(*leader);
 }
 
+void PendingCallers::drop_given_up() {
+  std::erase_if(applied_waits_, [](const auto& wait) { return wait.second.promise.is_given_up(); });
+  std::erase_if(leader_waits_, has_given_up<Promise<Server>>);
+  for (auto& [id, readers] : reads_) {
+    reads_count_ -= std::erase_if(readers, [](const CallWaiter& reader) {
+      return std::visit([](const auto& caller) { return has_given_up(caller); }, reader);
+    });
+  }
+  queries_.drop_given_up();
+}
+
 void PendingCallers::fail_entries_from(LogIndex first, const Error& error) {
   fail_entries(entries_.take_from(first), error);
 }
@@ -273,6 +290,9 @@ void PendingCallers::fail_calls() {
   for (auto& [id, readers] : std::exchange(reads_, {}))
     std::ranges::move(readers, std::back_inserter(all));
   reads_count_ = 0;
+  for (WithdrawCall& call : take_withdrawals())
+    turn_.complete_at_turn_end<void>(std::move(call.promise),
+                                     fail(shutdown_error(Outcome::not_executed)));
   turn_.at_turn_end([all = std::move(all)]() mutable {
     for (CallWaiter& caller : all)
       std::visit([](auto& waiter) { fail_after_stop(waiter); }, caller);

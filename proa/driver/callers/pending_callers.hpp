@@ -3,6 +3,7 @@
 #include <any>
 #include <map>
 #include <memory>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -40,6 +41,7 @@ class PendingCallers {
   void take(BootstrapCall call);
   void take(WaitAppliedCall call);
   void take(WaitLeaderCall call);
+  void take(WithdrawCall call) { withdrawals_.push_back(std::move(call)); }
   // These keep the caller, and request_reads must follow.
   void take(VerifyCall call);
   void take(ReadIndexCall call);
@@ -65,6 +67,11 @@ class PendingCallers {
   void applied_up_to(LogIndex applied);
   void on_turn_end(const core::View& view);
 
+  /// The driver takes them in each turn.
+  std::vector<WithdrawCall> take_withdrawals() { return std::exchange(withdrawals_, {}); }
+  /// Frees the reads and waits whose callers wait no more.
+  void drop_given_up();
+
   void fail_entries_from(LogIndex first, const Error& error);
   void fail_entries_up_to(LogIndex last, const Error& error);
   /// Fails the callers that wait for an applied index. Each gets the outcome of its own call.
@@ -78,6 +85,7 @@ class PendingCallers {
   struct FollowerRead {
     Promise<LogIndex> promise;
     void complete(Result<LogIndex> index) { promise.complete(std::move(index)); }
+    bool is_given_up() const { return promise.is_given_up(); }
   };
   using CallWaiter =
       std::variant<Promise<LogIndex>, Promise<void>, std::shared_ptr<Query>, FollowerRead>;
@@ -119,6 +127,7 @@ class PendingCallers {
   std::size_t reads_count_ = 0;                ///< callers in new_reads_ and reads_
   std::multimap<LogIndex, AppliedWait> applied_waits_;
   std::vector<Promise<Server>> leader_waits_;
+  std::vector<WithdrawCall> withdrawals_;
   LogIndex applied_ = {};
 };
 

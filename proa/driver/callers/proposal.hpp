@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -22,6 +23,17 @@ using Waiter =
 inline bool waits(const Waiter& waiter) { return waiter.index() != 0; }
 inline bool waits_for_place(const Waiter& waiter) {
   return std::holds_alternative<Promise<LogPosition>>(waiter);
+}
+
+/// Only commands and barriers of this server's own callers have a time limit.
+inline bool is_given_up(const Waiter& waiter) {
+  if (const auto* command = std::get_if<Promise<Applied>>(&waiter)) return command->is_given_up();
+  const auto* index = std::get_if<Promise<LogIndex>>(&waiter);
+  return index != nullptr && index->is_given_up();
+}
+inline void set_held(Waiter& waiter, bool is_held) {
+  if (auto* command = std::get_if<Promise<Applied>>(&waiter)) return command->set_held(is_held);
+  if (auto* index = std::get_if<Promise<LogIndex>>(&waiter)) index->set_held(is_held);
 }
 
 /// There must be a caller.
@@ -54,6 +66,16 @@ struct Proposal {
   Instant deadline = {};     ///< for finding a leader
 
   std::size_t bytes() const { return data.size() + extensions.size(); }
+};
+
+/// Selects the proposals that must not leave this server any more.
+struct Unwanted {
+  std::set<std::uint64_t> clients = {};  ///< of Raft::withdraw
+
+  bool operator()(const Proposal& proposal) const {
+    return !proposal.is_forwarded &&
+           (clients.contains(proposal.client) || is_given_up(proposal.waiter));
+  }
 };
 
 }  // namespace proa::driver

@@ -77,6 +77,14 @@ void Queries::refuse_if_stopped() {
   });
 }
 
+void Queries::drop_given_up() {
+  std::erase_if(ready_, [](const Ready& one) { return one.query->is_given_up(); });
+  for (auto& [index, queries] : waiting_)
+    waiting_count_ -=
+        std::erase_if(queries, [](const auto& query) { return query->is_given_up(); });
+  std::erase_if(waiting_, [](const auto& waiting) { return waiting.second.empty(); });
+}
+
 Queries::All Queries::take_running() {
   All all;
   for (Ready& one : std::exchange(running_, {}))

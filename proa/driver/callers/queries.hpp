@@ -38,6 +38,7 @@ class Queries {
   [[nodiscard]] All start_next(LogIndex applied, LogIndex in_doubt_up_to);
   /// Refuses those that are not running, and later those that the running batch leaves.
   void stop(Error why);
+  void drop_given_up();  ///< those that are not running
   /// Takes those that need a greater index.
   All take_after(LogIndex applied);
   /// Takes the callers of a running batch. The queries themselves run on.

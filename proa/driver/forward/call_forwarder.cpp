@@ -22,6 +22,12 @@ bool needs_leader(const Call& call) {
   return std::holds_alternative<ReadIndexCall>(call) || is_change(call);
 }
 
+bool is_given_up_read(const Call& call) {
+  if (const auto* read = std::get_if<ReadCall>(&call)) return read->query->is_given_up();
+  const auto* index = std::get_if<ReadIndexCall>(&call);
+  return index != nullptr && index->promise.is_given_up();
+}
+
 /// A change that has reached the leader may have happened. A read has no effect.
 Outcome outcome_once_sent(const Call& call) {
   return is_change(call) ? Outcome::unknown : Outcome::not_executed;
@@ -243,6 +249,14 @@ void CallForwarder::fail_answered(Error why) {
       refuse(std::move(request.call), why);
     }
   }
+}
+
+void CallForwarder::drop_given_up() {
+  const auto given_up = [](const Request& request) { return is_given_up_read(request.call); };
+  std::erase_if(waiting_, given_up);
+  for (auto& [index, requests] : answered_)
+    open_calls_ -= std::erase_if(requests, given_up);
+  std::erase_if(answered_, [](const auto& answered) { return answered.second.empty(); });
 }
 
 /// Once this server has applied the index.

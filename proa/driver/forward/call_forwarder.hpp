@@ -39,6 +39,7 @@ class CallForwarder {
   void send(const std::optional<Server>& leader, Term term);
   /// Fails the callers that wait for entries which are not known here as committed.
   void fail_answered(Error why);
+  void drop_given_up();  ///< reads; changes go on
   void stop();
 
   std::size_t open() const { return waiting_.size() + open_calls_; }

@@ -107,6 +107,15 @@ std::vector<CommandQueue::Command> CommandForwarder::take_ready(Instant now) {
     bytes_ -= proposal.bytes();
     fail(std::move(proposal.waiter), overtaken_error(leader_));
   }
+  const auto given_up = [](const CommandQueue::Command& command) {
+    return is_given_up(command.proposal.waiter);
+  };
+  for (const CommandQueue::Command& command : ready.to_send) {
+    if (!given_up(command)) continue;
+    bytes_ -= command.proposal.bytes();
+    queue_.ended(command, false);
+  }
+  std::erase_if(ready.to_send, given_up);
   return std::move(ready.to_send);
 }
 
@@ -126,6 +135,7 @@ void CommandForwarder::send() {
 }
 
 void CommandForwarder::send_command(CommandQueue::Command command, Instant now) {
+  set_held(command.proposal.waiter, false);
   const Proposal& proposal = command.proposal;
   const std::uint64_t number = ++last_number_;
   const ForwardedCommand request{.term = term_,
@@ -173,9 +183,10 @@ std::optional<Waiter> CommandForwarder::settle(AllSent& all, std::uint64_t numbe
   PROA_ASSERT(!found.empty());
   Sent& sent = found.mapped();
   around_.turn.request_turn();
-  if (why != nullptr && may_be_taken_later(*why)) {
+  if (why != nullptr && may_be_taken_later(*why) && !sent.is_unwanted) {
     const bool is_of_earlier_leader = sent.leader != shared_leader_;
     is_of_earlier_leader ? queue_.begin_attempt() : pause(*why);
+    set_held(sent.command.proposal.waiter, true);
     queue_.refused(std::move(sent.command));
     return std::nullopt;
   }
@@ -294,6 +305,18 @@ void CommandForwarder::fail_waiting(const Error& why) {
     bytes_ -= proposal.bytes();
     fail(std::move(proposal.waiter), why);
   }
+}
+
+void CommandForwarder::drop(const Unwanted& is_unwanted) {
+  for (Proposal& proposal : queue_.take_unwanted(is_unwanted)) {
+    bytes_ -= proposal.bytes();
+    fail(std::move(proposal.waiter), withdrawn_error());
+  }
+  for (AllSent* all : {&unanswered_, &unplaced_}) {
+    for (auto& [number, sent] : *all)
+      sent.is_unwanted |= is_unwanted(sent.command.proposal);
+  }
+  std::erase_if(placed_, [](const auto& placed) { return is_given_up(placed.second.waiter); });
 }
 
 void CommandForwarder::fail(Waiter waiter, Error why) {

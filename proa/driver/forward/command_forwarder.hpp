@@ -56,6 +56,8 @@ class CommandForwarder {
   /// Fails the callers whose commands are in the log of a leader and not yet applied here.
   void fail_placed(const Error& why);
   void fail_waiting(const Error& why);  ///< the commands that are not sent to a leader
+  /// Fails those that are not sent to a leader. The others are not sent again.
+  void drop(const Unwanted& is_unwanted);
   void stop();
 
   const std::optional<Server>& leader() const { return leader_; }  ///< another server
@@ -68,6 +70,7 @@ class CommandForwarder {
     CommandQueue::Command command = {};
     LogIndex after = {};  ///< its entry comes after this one
     std::shared_ptr<const Server> leader = {};
+    bool is_unwanted = false;
   };
   using AllSent = std::map<std::uint64_t, Sent>;  ///< by ForwardedCommand::number
   struct Placed {

@@ -102,6 +102,21 @@ std::vector<Proposal> CommandQueue::take_overdue(Instant now) {
   return overdue;
 }
 
+std::vector<Proposal> CommandQueue::take_unwanted(const Unwanted& is_unwanted) {
+  for (Command& command : std::exchange(added_, {}))
+    wait(std::move(command));
+  has_changed_ = true;
+  std::vector<Proposal> unwanted;
+  for (auto next = waiting_.begin(); next != waiting_.end();) {
+    const auto at = next++;
+    if (!is_unwanted(at->second.proposal)) continue;
+    Command command = take(at);
+    forget(command);
+    unwanted.push_back(std::move(command.proposal));
+  }
+  return unwanted;
+}
+
 std::vector<Proposal> CommandQueue::take_all() {
   for (Command& command : std::exchange(added_, {}))
     wait(std::move(command));

@@ -39,6 +39,7 @@ class CommandQueue {
   /// `is_open`: there is a leader for them.
   Ready take_ready(bool is_open);
   std::vector<Proposal> take_overdue(Instant now);
+  std::vector<Proposal> take_unwanted(const Unwanted& is_unwanted);
   std::vector<Proposal> take_all();
 
   void refused(Command command);  ///< surely not executed: it waits again

@@ -28,6 +28,7 @@ void Proposer::propose(Instant now) {
   if (left > 0 && !submitted_.empty()) around_.turn.request_turn();
   taken_at_ = now;
   if (!submitted_.empty()) pause_.disarm();
+  std::erase_if(submitted_, [](const Proposal& proposal) { return is_given_up(proposal.waiter); });
   const bool may_begin_round = wanted != ProposalBatcher::kNoRound;
   if (around_.forwarder != nullptr && may_begin_round) around_.forwarder->route(submitted_);
   if (!submitted_.empty() && leads && !fits_on_disk()) return refuse_for_full_disk(now);
@@ -104,6 +105,7 @@ EntryView Proposer::encode(const core::OwnEntries& own) {
     NewEntry& entry = encoded_.emplace_back(own.first + position, own.term, own.kind, appended_at);
     const core::ProposalId id{own.first_proposal.value + position};
     if (Proposal* proposal = submitted(id)) {
+      set_held(proposal->waiter, false);
       appended_bytes_ += proposal->bytes();
       entry.data = std::move(proposal->data);
       entry.extensions = std::move(proposal->extensions);
@@ -153,6 +155,11 @@ bool Proposer::refuse(const core::Completion& completion) {
       complete_waiter(waiter, fail(error));
   });
   return true;
+}
+
+void Proposer::drop(const Unwanted& is_unwanted) {
+  std::vector<Proposal> dropped = parts_.inbox->take_unwanted(is_unwanted);
+  if (!dropped.empty()) fail_all(std::move(dropped), withdrawn_error());
 }
 
 void Proposer::stop(const Error& why) {

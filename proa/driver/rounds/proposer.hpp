@@ -61,6 +61,7 @@ class Proposer {
     batcher_.on_lost_leadership();
     times_.drop();
   }
+  void drop(const Unwanted& is_unwanted);  ///< those that wait in the inbox
   /// Fails every proposal that is not in the log.
   void stop(const Error& why);
 

@@ -15,6 +15,10 @@ Error shutdown_error(Outcome outcome) {
 
 Error busy_error(std::string detail) { return refusal(Errc::busy, std::move(detail)); }
 
+Error withdrawn_error() {
+  return refusal(Errc::deadline, "the command was withdrawn before it left this server");
+}
+
 Error leadership_lost_error(const core::View& view) {
   return {.code = Errc::leadership_lost,
           .outcome = Outcome::unknown,

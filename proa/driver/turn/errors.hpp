@@ -10,6 +10,7 @@ namespace proa::driver {
 /// Errors for callers, with the outcome as far as this server knows it.
 Error shutdown_error(Outcome outcome);
 Error busy_error(std::string detail);
+Error withdrawn_error();
 Error leadership_lost_error(const core::View& view);
 /// For committed entries, and reads that wait for them, if this server loses its leadership because
 /// its disk or state machine hangs.
