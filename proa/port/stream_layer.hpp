@@ -12,6 +12,8 @@
 
 namespace proa {
 
+struct ConfigurationAt;
+
 /// A connection, such as a TCP stream. No call blocks. Threads: the loop. Errors: peer_unreachable;
 /// after a failed read every later read fails, and after a failed write every later write. The
 /// other direction may go on: the peer may have closed only its sending half, and bytes that have
@@ -53,6 +55,8 @@ class StreamLayer {
   /// first. Errors: peer_unreachable, also after `limit`.
   virtual std::unique_ptr<Dialing> dial(const ServerAddress& address, Duration limit,
                                         Fn<void(Result<std::unique_ptr<Stream>>)> done) = 0;
+  /// As Transport::admit_members. A layer above another one passes it on.
+  virtual void admit_members(const ConfigurationAt& /*latest*/) {}
 };
 
 }  // namespace proa

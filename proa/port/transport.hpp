@@ -7,6 +7,7 @@
 #include "proa/base/fn.hpp"
 #include "proa/base/ids.hpp"
 #include "proa/base/result.hpp"
+#include "proa/model/configuration.hpp"
 #include "proa/model/messages.hpp"
 #include "proa/port/byte_pipe.hpp"
 #include "proa/port/call_port.hpp"
@@ -73,6 +74,9 @@ class Transport {
   /// Closes all connections with other servers and goes on: the next messages connect again.
   virtual void drop_connections() {}
   virtual std::unique_ptr<Peer> connect(const Server& server) = 0;
+  /// Gets the latest configuration in the first turn and after each change. A transport that knows
+  /// who connects can refuse servers that are no members.
+  virtual void admit_members(const ConfigurationAt& /*latest*/) {}
   /// The largest command that other servers with the same settings take. Any thread.
   virtual std::size_t command_bytes_max() const { return SIZE_MAX; }
   /// Carries the calls that a follower forwards to its leader. Called before start(), if

@@ -31,6 +31,7 @@ void PeerLinks::follow(const core::View& view) {
   const ConfigurationAt& committed = view.committed_configuration;
   const bool has_changed = view.configurations_revision != followed_revision_;
   if (!has_changed && !has_links_to_removed_) return;
+  if (has_changed) transport_->admit_members(latest);
   followed_revision_ = view.configurations_revision;
   has_links_to_removed_ = false;
   std::erase_if(links_, [&](const auto& at) {

@@ -38,7 +38,8 @@ class PeerLinks {
   PeerLink::Surroundings around_;
   std::shared_ptr<Transport> transport_;
   std::map<core::PeerId, std::shared_ptr<PeerLink>> links_;
-  std::uint64_t followed_revision_ = 0;  ///< of the configurations, in the last follow()
+  std::optional<std::uint64_t> followed_revision_ =
+      {};  ///< of the configurations, in the last follow()
   bool has_links_to_removed_ = false;
 };
 
