@@ -124,16 +124,12 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void request_turn() override;
   void request_turn(Instant now);
   void at_turn_end(Fn<void()> task) override;
-  void read_log_time();
-  void follow_view(Instant now);
-  void drop_unwanted(Instant now);
   void end_input();
   void run_turn_end_tasks();
   void end_turn();
   void measure_progress(Instant now);
   void measure_turn();
   void carry_out(core::Effects& effects);
-  void start_restores(const core::Effects& effects);
   void report(const core::Incident& incident);
   void apply_next();
   void append(const std::vector<core::Appended>& appended);
@@ -148,6 +144,12 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   SnapshotPoint snapshot_point() const;
   std::unique_ptr<Forwarders> new_forwarders();
   ResourceUse resource_use() const;
+
+  // driver_time.cpp
+  void read_log_time();
+  void follow_view(Instant now);
+  void start_restores(const core::Effects& effects);
+  void drop_unwanted(Instant now);
 
   // driver_calls.cpp
   void take(Call& call);
