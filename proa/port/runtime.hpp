@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "proa/base/fn.hpp"
+#include "proa/base/logger.hpp"
 #include "proa/base/time.hpp"
 
 namespace proa {
@@ -71,6 +72,8 @@ class Runtime {
   virtual bool ended() const { return false; }
   /// The time that the loop has worked so far, without the tasks of lanes. Nothing: not measured.
   virtual std::optional<Duration> busy_time() const { return std::nullopt; }
+  /// For a node whose Config has no logger. nullptr: it logs nothing. Any thread.
+  virtual std::shared_ptr<Logger> logger() const { return nullptr; }
 };
 
 }  // namespace proa

@@ -33,6 +33,9 @@ class Stream {
   /// Written bytes that have not reached the other machine; 0 if the stream does not know. So a
   /// slow connection can be told from a dead one.
   virtual std::size_t unacknowledged_bytes() const { return 0; }
+  /// The peer has reset the connection, so it gets no more bytes. False if it has only closed its
+  /// sending half, and if the stream does not know.
+  virtual bool was_reset() const { return false; }
   virtual std::string remote() const = 0;  ///< the other end, for log lines
 };
 

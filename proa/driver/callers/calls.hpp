@@ -67,6 +67,7 @@ struct OpenSnapshotCall {
 struct BootstrapCall {
   Configuration configuration = {};
   Promise<void> promise;
+  ClusterId cluster = {};  ///< 0: cluster_of(configuration)
 };
 
 /// Makes a state from outside the state of the whole cluster.

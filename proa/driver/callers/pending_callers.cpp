@@ -118,7 +118,8 @@ void PendingCallers::take(TransferCall call) {
 void PendingCallers::take(BootstrapCall call) {
   if (has_too_many_calls()) return refuse_as_busy(std::move(call.promise), "requests");
   const core::ProposalId id = open_call(std::move(call.promise));
-  const ClusterId cluster = cluster_of(call.configuration);
+  const ClusterId cluster =
+      call.cluster != ClusterId{} ? call.cluster : cluster_of(call.configuration);
   turn_.step(core::BootstrapRequested{
       .id = id, .configuration = std::move(call.configuration), .cluster = cluster});
 }
