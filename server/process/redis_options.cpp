@@ -11,7 +11,7 @@ RedisServerOptions redis_options(const Settings& settings, std::size_t clients_m
   return {.clients_max = clients_max,
           .version = kVersion,
           .logger = std::move(logger),
-          .memory_max = settings.memory_limit,
+          .memory_max = settings.memory_limit.value_or(0),
           .idle_max = settings.client_idle};
 }
 

@@ -132,7 +132,8 @@ Result<void> set_client_idle(Settings& settings, std::string_view value) {
 }
 
 Result<void> set_memory_limit(Settings& settings, std::string_view value) {
-  PROA_TRY(settings.memory_limit, parse_bytes(value));
+  if (value.empty()) return {};
+  PROA_TRY(settings.memory_limit, parse_bytes(value == "off" ? "0" : value));
   return {};
 }
 
@@ -231,8 +232,8 @@ constexpr auto kSettings = std::to_array<Setting>({
      set_password},
     {"password_file", "FILE", "file with the password of Redis clients", set_password_file},
     {"memory_limit", "SIZE",
-     "refuse commands that need memory when data and clients use more than this, for example 512mb "
-     "(0, no limit)",
+     "refuse commands whose data would exceed this, for example 512mb, or off (about 40 % of the "
+     "memory of the container or machine)",
      set_memory_limit},
     {"client_idle", "TIME",
      "disconnect clients that send and read nothing for this time (0, never)", set_client_idle},

@@ -36,10 +36,10 @@ struct Settings {
   LogLevel log_level = LogLevel::info;
   std::string log_file = {};
   TestDisk disk = TestDisk::real;
-  Duration client_idle = {};               ///< 0: clients may be idle for ever
-  std::uint64_t memory_limit = 0;          ///< bytes; 0: none
-  std::uint64_t snapshot_bytes = 0;        ///< 0: set_snapshot_thresholds
-  std::vector<std::string> warnings = {};  ///< of make_settings, for the log
+  Duration client_idle = {};                       ///< 0: clients may be idle for ever
+  std::optional<std::uint64_t> memory_limit = {};  ///< bytes; 0: none; nothing: the default
+  std::uint64_t snapshot_bytes = 0;                ///< 0: set_snapshot_thresholds
+  std::vector<std::string> warnings = {};          ///< of make_settings, for the log
 
   std::optional<TlsOptions> tls_options() const;  ///< nothing: no encryption
   const ListedServer* self() const;               ///< nullptr: `cluster` does not list this server

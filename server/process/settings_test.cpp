@@ -99,12 +99,13 @@ TEST(Settings, AnErrorNamesTheFlagTheValueAndTheAllowedValues) {
 
 TEST(Settings, ASizeHasTheUnitsOfRedis) {
   Values flags = good();
-  EXPECT_EQ(make_settings(flags, {}, {})->memory_limit, 0U);
+  EXPECT_EQ(make_settings(flags, {}, {})->memory_limit, std::nullopt);
+  EXPECT_EQ(make_settings(flags, {{"memory_limit", "off"}}, {})->memory_limit, 0U);
   flags["memory_limit"] = "512MB";
   EXPECT_EQ(make_settings(flags, {}, {})->memory_limit, std::uint64_t{512} << 20);
   EXPECT_EQ(parse_bytes("1000").value(), 1000U);
   EXPECT_EQ(parse_bytes("2gb").value(), std::uint64_t{2} << 30);
-  for (const char* const wrong : {"", "gb", "1.5gb", "-1", "5 mb", "99999999999gb"})
+  for (const char* const wrong : {"gb", "1.5gb", "-1", "5 mb", "99999999999gb"})
     EXPECT_THAT(refusal_of("memory_limit", wrong), HasSubstr("is not a size")) << wrong;
 }
 
