@@ -70,6 +70,7 @@ class SimStream final : public Stream {
   void when_readable(Fn<void()> callback) override;
   void when_writable(Fn<void()> callback) override;
   std::size_t unacknowledged_bytes() const override;
+  bool was_reset() const override { return connection_->ends[side_].broken; }
   std::string remote() const override;
   void end_sending();  ///< as shutdown(SHUT_WR): the peer sees the end and may still send
 
