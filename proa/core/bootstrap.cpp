@@ -34,6 +34,7 @@ void Consensus::complete_bootstrap() {
   if (!bootstrapping_ || !pending_writes_.has_persisted(bootstrapping_->written_by)) return;
   effects_.complete.push_back({.first = bootstrapping_->id});
   bootstrapping_.reset();
+  if (latest().servers.size() == 1) election_deadline_ = now_;  // no other server can lead
 }
 
 }  // namespace proa::core

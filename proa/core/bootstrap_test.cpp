@@ -27,6 +27,13 @@ TEST(Bootstrap, OfARunningServerIsCompleteOnceItsConfigurationIsDurable) {
   EXPECT_EQ(founder.view().role, Role::candidate);
 }
 
+TEST(Bootstrap, OfASingleServerIsFollowedByItsElectionAtOnce) {
+  Consensus founder = empty_server();
+  founder.step(t0, bootstrap(voters({a})));
+  take_and_persist(founder);
+  EXPECT_EQ(founder.deadline(), t0);
+}
+
 TEST(Bootstrap, IsRefusedWhereThereIsStateOrALeader) {
   const auto error_of = [](Consensus& server, const Configuration& configuration) {
     server.step(t0, bootstrap(configuration));

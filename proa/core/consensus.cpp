@@ -21,6 +21,7 @@ Options options_of(const Config& config, const ServerAddress& address, std::uint
       .shutdown_on_remove = config.shutdown_on_remove,
       .lead_at_once_if_alone = config.lead_at_once_if_alone,
       .apply_before_sync = config.apply_before_sync,
+      .level = config.level,
       .seed = seed,
       .new_cluster = {Random{~seed}.next() | 1},  // not 0
   };
@@ -77,10 +78,11 @@ bool Consensus::applies_before_sync() const {
 
 /// Returns the committed entries that the state machine may get and has not got before.
 /// None while a snapshot replaces the state machine's state: older entries would be applied to it.
+/// None at a level that this server cannot do.
 /// None before the cluster's identity is durable: a snapshot could remove the entry with it.
 std::optional<IndexRange> Consensus::take_committed() {
   if (!pending_writes_.has_persisted(cluster_saved_by_)) return std::nullopt;
-  if (installing_) return std::nullopt;
+  if (installing_ || options_.level < needed_level()) return std::nullopt;
   IndexRange range{.first = next(sent_to_fsm_), .last = commit_index_};
   if (!applies_before_sync()) range.last = std::min(range.last, durable_index());
   if (range.empty()) return std::nullopt;
@@ -119,6 +121,7 @@ void Consensus::refresh(View& view) const {
   view.last_contact = last_contact_;
   view.cluster = hard_state_.cluster;
   view.catch_up_to = hard_state_.catch_up_to;
+  view.needed_level = needed_level();
   view.bootstrap_obstacle = bootstrap_obstacle();
   const Leader* leader = leading();
   view.peers.resize(leader != nullptr ? leader->peers.size() : 0);
@@ -153,6 +156,8 @@ void Consensus::on(Instant now, const DeadlineReached&) {
     check_transfer(now, *leader);
     check_quorum(now, *leader);
     if (leading() != nullptr) check_stalls(now, *leader);
+    if (leading() != nullptr) end_overdue_promotions(now, *leader);
+    begin_waiting_changes(now);
     return;
   }
   if (now < election_deadline_) return;

@@ -221,15 +221,34 @@ class Consensus {
   void on(Instant now, const ChangeRequested& requested);
   bool may_change_configuration(const Leader& leader) const;
   void begin_waiting_changes(Instant now);
+  bool must_wait(Instant now, Leader& leader, const ChangeRequested& change);
   void begin_change(Instant now, Leader& leader, ChangeRequested change);
   bool has_caught_up(Instant now, const Progress& peer) const;
   void fail_change(const ChangeRequested& change, Error why);
   bool must_catch_up_first(Instant now, const Leader& leader, const ChangeRequested& change) const;
-  bool may_get_vote(Instant now, const Leader& leader, const Progress& added) const;
+  bool may_get_vote(Instant now, const Progress& added) const;
+  std::optional<Error> why_overdue(Instant now, const Progress& added, Instant asked_at) const;
+  void end_overdue_promotions(Instant now, Leader& leader);
   void give_vote_if_due(Instant now, Leader& leader, const Progress& peer);
   void end_earlier_call(Leader& leader, const ServerId& server);
   void step_down_if_removed(Instant now);
   void drop_removed_peers(Leader& leader);
+
+  // majority_check.cpp: no change takes the majority away
+  bool needs_check(const ChangeRequested& change, const Configuration& changed) const;
+  bool awaits_promotions(const Leader& leader, const ChangeRequested& change) const;
+  void begin_check(Instant now, Leader& leader);
+  std::optional<Error> obstacle_to(const Leader& leader, const ChangeRequested& change,
+                                   const Configuration& changed) const;
+
+  // level.cpp: the level of the cluster
+  std::uint64_t needed_level() const {
+    return std::max(configurations_.committed().configuration.level, snapshot_level_);
+  }
+  bool accept_level_of(const SnapshotMeta& snapshot);
+  void note_level(Progress& peer, std::uint64_t told);
+  bool may_get_entries(const Progress& peer) const;
+  void raise_level(Instant now, Leader& leader);
 
   // transfer.cpp: leadership transfer
   void on(Instant now, const TransferRequested& requested);
@@ -310,6 +329,8 @@ class Consensus {
   LogIndex cluster_commit_ = {};  ///< the greatest commit index of a leader that is known here
   LogIndex sent_to_fsm_ = {};     ///< the state machine got all entries up to here, or a snapshot
   LogIndex applied_index_ = {};   ///< the last one that it reported as applied
+
+  std::uint64_t snapshot_level_ = 1;  ///< the highest level of a snapshot that a leader has sent
 
   std::optional<ClusterAt> cluster_entry_ = {};  ///< names the cluster; not committed yet
   WriteId cluster_saved_by_ = {};                ///< the write with the cluster's identity

@@ -145,7 +145,7 @@ struct Effects {
   /// With lost_leadership: this server cannot apply what is committed either, so the outcome of
   /// these entries is unknown too.
   bool cannot_apply = false;
-  bool removed = false;  ///< this leader's removal or demotion is committed: shut down
+  bool removed = false;  ///< this leader's removal is committed: shut down
   std::vector<Completion> complete = {};
   std::vector<Incident> incidents = {};
   std::vector<ProtocolEvent> events = {};

@@ -172,8 +172,11 @@ void Consensus::acknowledge(const Received<AppendEntriesInfo>& received, LogInde
 
 void Consensus::acknowledge_heartbeat(const Received<AppendEntriesInfo>& received) {
   answer(received.id,
-         AppendEntriesReply{
-             .term = term(), .last_log = last_index(), .success = true, .applied = applied_index()},
+         AppendEntriesReply{.term = term(),
+                            .last_log = last_index(),
+                            .success = true,
+                            .applied = applied_index(),
+                            .level = options_.level},
          pending_writes_.newest_hard_state());
 }
 

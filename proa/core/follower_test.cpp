@@ -100,7 +100,8 @@ TEST(AppendEntries, HeartbeatIsAnsweredWhileEntriesAreBeingWritten) {
   server.step(t0, received(heartbeat(b, {1}), 2));
   EXPECT_EQ(
       server.take_effects().send_now,
-      (std::vector{answer(AppendEntriesReply{.term = {1}, .last_log = {3}, .success = true}, 2)}));
+      (std::vector{answer(
+          AppendEntriesReply{.term = {1}, .last_log = {3}, .success = true, .level = 1}, 2)}));
 }
 
 TEST(AppendEntries, HeartbeatOfANewTermIsAnsweredOnceTheTermIsDurable) {
@@ -109,7 +110,9 @@ TEST(AppendEntries, HeartbeatOfANewTermIsAnsweredOnceTheTermIsDurable) {
   const Effects effects = server.take_effects();
   EXPECT_TRUE(effects.send_now.empty());
   server.step(t0, Persisted{effects.write->ticket});
-  EXPECT_EQ(server.take_effects().send_now, (std::vector{accepted({2}, 1)}));
+  EXPECT_EQ(server.take_effects().send_now,
+            (std::vector{answer(
+                AppendEntriesReply{.term = {2}, .last_log = {1}, .success = true, .level = 1})}));
 }
 
 // Paper Figure 2, AppendEntries 5: commitIndex = min(leaderCommit, index of last new entry).

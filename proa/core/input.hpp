@@ -93,7 +93,9 @@ struct ChangeRequested {
   ChangeKind kind = {};
   Server server = {};         ///< its suffrage is not used; its address only to add a server
   LogIndex based_on = {};     ///< index of the expected latest configuration; 0: any
+  bool is_forced = false;     ///< see WithoutMajority::proceed
   bool is_half_done = false;  ///< set by the core: it has added the server as a nonvoter
+  Instant asked_at = {};      ///< set by the core
 };
 
 /// A follower forwards a read, and had this term after the read began.

@@ -23,6 +23,16 @@ constexpr std::size_t kWaitingChangesMax = 64;
 /// Servers that catch up before they get a vote; see Consensus::must_catch_up_first.
 constexpr std::size_t kNewVotersMax = 64;
 
+/// add_voter ends if its server is silent for so long, or has not caught up after so long.
+constexpr Duration kNewVoterSilenceMax = std::chrono::seconds{30};
+constexpr Duration kCatchUpMax = std::chrono::hours{1};
+
+/// A removal or demotion waits so long for earlier calls of add_voter. Later changes wait too.
+constexpr Duration kPromotionsWaitMax = std::chrono::seconds{45};
+
+/// The voters have so many election timeouts for a MajorityCheck.
+constexpr int kMajorityCheckTimeouts = 2;
+
 /// The pause after a failed append doubles at each further failure, up to the heartbeat timeout.
 constexpr unsigned kBackoffDoublingsMax = 8;
 

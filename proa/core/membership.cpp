@@ -70,7 +70,7 @@ void Consensus::on(Instant now, const ChangeRequested& requested) {
                                                  " configuration changes are waiting; try again "
                                                  "later"));
   }
-  leader->waiting_changes.push_back(requested);
+  leader->waiting_changes.emplace_back(requested).asked_at = now;
   begin_waiting_changes(now);
 }
 
@@ -85,18 +85,37 @@ bool Consensus::may_change_configuration(const Leader& leader) const {
 void Consensus::begin_waiting_changes(Instant now) {
   Leader* leader = leading();
   if (leader == nullptr) return;
-  while (!leader->waiting_changes.empty() && may_change_configuration(*leader)) {
+  while (!leader->waiting_changes.empty()) {
+    if (!may_change_configuration(*leader)) return leader->check.reset();
+    if (must_wait(now, *leader, leader->waiting_changes.front())) return;
     ChangeRequested change = std::move(leader->waiting_changes.front());
     leader->waiting_changes.pop_front();
     begin_change(now, *leader, std::move(change));
+    leader->check.reset();
   }
+  raise_level(now, *leader);
+}
+
+/// A change of the voters waits until it has no obstacle, but for a limited time.
+bool Consensus::must_wait(Instant now, Leader& leader, const ChangeRequested& change) {
+  if (awaits_promotions(leader, change)) return now - change.asked_at < kPromotionsWaitMax;
+  const Result<Configuration> changed = change_of(configurations_.latest(), change);
+  if (!changed || !needs_check(change, *changed) || must_catch_up_first(now, leader, change))
+    return false;
+  if (!leader.check) begin_check(now, leader);
+  return now < leader.check->deadline && obstacle_to(leader, change, *changed);
 }
 
 void Consensus::begin_change(Instant now, Leader& leader, ChangeRequested change) {
   Result<Configuration> changed = change_of(configurations_.latest(), change);
   if (!changed) return fail_change(change, std::move(changed).error());
+  const bool catches_up = must_catch_up_first(now, leader, change);
+  if (!catches_up && needs_check(change, *changed)) {
+    if (std::optional<Error> why = obstacle_to(leader, change, *changed))
+      return fail_change(change, *std::move(why));
+  }
   end_earlier_call(leader, change.server.id);
-  if (must_catch_up_first(now, leader, change)) {
+  if (catches_up) {
     if (leader.new_voters.size() >= kNewVotersMax) {
       return fail_change(change,
                          refusal(Errc::busy, "too many new servers have not caught up yet"));
@@ -129,22 +148,43 @@ bool Consensus::must_catch_up_first(Instant now, const Leader& leader,
   if (change.kind != ChangeKind::add_voter || has_vote(added)) return false;
   return std::ranges::none_of(leader.peers, [&](const Progress& peer) {
     return peer.server.id == added && peer.server.address == change.server.address &&
-           !peer.removed_at && may_get_vote(now, leader, peer);
+           !peer.removed_at && may_get_vote(now, peer);
   });
 }
 
-/// A server may be added before it starts, as in hashicorp/raft. So one that does not answer gets
-/// its vote at once if a majority answers without it: then a wrong address can be taken back.
-bool Consensus::may_get_vote(Instant now, const Leader& leader, const Progress& added) const {
-  const auto answers = [&](const Progress& peer) {
-    return now - peer.last_contact <= options_.leader_lease_timeout;
-  };
-  if (!added.is_unreachable) return has_caught_up(now, added) && answers(added);
-  const auto others = std::ranges::count_if(leader.peers, [&](const Progress& peer) {
-    return has_vote(peer.server.id) && answers(peer);
+bool Consensus::may_get_vote(Instant now, const Progress& added) const {
+  const bool can_do_level = latest().level == 1 || latest().level <= added.level;
+  return can_do_level && has_caught_up(now, added) && answered_lately(now, added);
+}
+
+std::optional<Error> Consensus::why_overdue(Instant now, const Progress& added,
+                                            Instant asked_at) const {
+  if (added.level != 0 && added.level < latest().level) {
+    return refusal(Errc::invalid_config, "it can do only level " + std::to_string(added.level) +
+                                             ", but the cluster is at level " +
+                                             std::to_string(latest().level) + "; upgrade it");
+  }
+  const Duration silence_max = std::max(kNewVoterSilenceMax, options_.leader_lease_timeout);
+  if (silence_max <= now - std::max(added.last_contact, asked_at)) {
+    return refusal(Errc::deadline, "it has not answered at " + added.server.address.value +
+                                       " for " + to_string(silence_max) +
+                                       "; start it and repeat the call, or remove it");
+  }
+  if (now - asked_at < kCatchUpMax) return std::nullopt;
+  return refusal(Errc::deadline, "it has not caught up within " + to_string(kCatchUpMax) +
+                                     "; see its log, and repeat the call");
+}
+
+/// The server stays a nonvoter, which delays no commit.
+void Consensus::end_overdue_promotions(Instant now, Leader& leader) {
+  std::erase_if(leader.new_voters, [&](const ChangeRequested& call) {
+    const Progress* const added = leader.find(call.server.id);
+    PROA_ASSERT(added != nullptr);
+    std::optional<Error> why = why_overdue(now, *added, call.asked_at);
+    if (!why) return false;
+    fail_change(call, *std::move(why));
+    return true;
   });
-  const std::size_t answering = static_cast<std::size_t>(others) + (has_vote(self()) ? 1 : 0);
-  return (latest().voters() + 1) / 2 < answering;
 }
 
 /// Under load a distant server always lacks the entries of one round trip, however many they are.
@@ -155,13 +195,14 @@ bool Consensus::has_caught_up(Instant now, const Progress& peer) const {
 }
 
 void Consensus::give_vote_if_due(Instant now, Leader& leader, const Progress& peer) {
-  if (leader.new_voters.empty() || !may_get_vote(now, leader, peer)) return;
+  if (leader.new_voters.empty() || !may_get_vote(now, peer)) return;
   const auto call = std::ranges::find(leader.new_voters, peer.server.id,
                                       [](const ChangeRequested& each) { return each.server.id; });
   if (call == leader.new_voters.end()) return;
   // Before the changes that were asked for later: one of them may remove this server.
   leader.waiting_changes.push_front(std::move(*call));
   leader.new_voters.erase(call);
+  leader.check.reset();
   begin_waiting_changes(now);
 }
 
@@ -184,7 +225,7 @@ void Consensus::end_earlier_call(Leader& leader, const ServerId& server) {
 void Consensus::step_down_if_removed(Instant now) {
   const bool is_removed = configurations_.is_stable() && !has_vote(self());
   if (leading() == nullptr || !is_removed) return;
-  effects_.removed = options_.shutdown_on_remove;
+  effects_.removed = options_.shutdown_on_remove && !latest().is_member(self());
   const std::optional<Transfer>& transfer = leading()->transfer;
   const bool has_told_one = transfer && transfer->timeout_now_sent;  // two would split the vote
   const Result<ServerId> target = best_voter(now, *leading(), Prefer::longest_log);
@@ -200,7 +241,8 @@ void Consensus::step_down_if_removed(Instant now) {
 void Consensus::drop_removed_peers(Leader& leader) {
   std::erase_if(leader.peers, [&](const Progress& peer) {
     if (!peer.removed_at || commit_index_ < *peer.removed_at) return false;
-    const bool takes_appends = peer.mode == Progress::Mode::pipeline && answered_lately(now_, peer);
+    const bool takes_appends = peer.mode == Progress::Mode::pipeline &&
+                               answered_lately(now_, peer) && may_get_entries(peer);
     return !takes_appends || !peer.idle_append_due;
   });
 }

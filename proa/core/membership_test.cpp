@@ -9,8 +9,9 @@ Server with(Suffrage suffrage, const ServerId& id, const char* address) {
   return {.suffrage = suffrage, .id = id, .address = {address}};
 }
 
+/// Without the check for a majority, which majority_check_test.cpp tests.
 ChangeRequested change(ChangeKind kind, const ServerId& id, const char* address = "new:1") {
-  return {.id = {7}, .kind = kind, .server = with(Suffrage::voter, id, address)};
+  return {.id = {7}, .kind = kind, .server = with(Suffrage::voter, id, address), .is_forced = true};
 }
 
 /// Returns server b after the change, if it was a member with this suffrage.
@@ -69,18 +70,6 @@ TEST(ChangeOf, RefusesAChangeBasedOnAnOldConfiguration) {
   EXPECT_EQ(change_of(current, request).error().code, Errc::configuration_changed);
   request.based_on = {5};
   EXPECT_TRUE(change_of(current, request));
-}
-
-/// A leader whose no-op, entry 2, is committed and stored by all.
-Consensus leader_of_members(const Configuration& configuration = voters({a, b, c})) {
-  Consensus server = test::server({.configuration = configuration});
-  for (const Sent& sent : elect(server)) {
-    for (const Server& each : configuration.servers) {
-      if (each.id != a) server.step(late(), acknowledged(each.id, sent));
-    }
-  }
-  server.take_effects();
-  return server;
 }
 
 // Paper §6: a server uses a configuration from the moment it is in its log.
@@ -298,7 +287,7 @@ TEST(Membership, ARemovedLeaderStepsDownOnceItsRemovalIsCommitted) {
     EXPECT_EQ(server.view().role, Role::follower);
     EXPECT_EQ(server.view().commit_index, LogIndex{3});
     const Effects last = server.take_effects();
-    EXPECT_TRUE(last.removed);
+    EXPECT_EQ(last.removed, kind == ChangeKind::remove_server);
     EXPECT_TRUE(last.lost_leadership);
     ASSERT_EQ(last.send_now.size(), 1U);
     EXPECT_TRUE(

@@ -30,6 +30,8 @@ struct Progress {
   bool has_rejected = false;              ///< it has rejected the last probe
   std::optional<ClusterId> cluster = {};  ///< from the newest reply; see MessageHeader
   bool names_itself = false;              ///< the header of that reply has its id
+  std::uint64_t level = 0;                ///< see PeerProgress
+  bool checks_level = false;              ///< it has told its level, so it stops at a higher one
   /// Set if the peer is removed from the configuration: the index of that entry. The peer gets
   /// entries until it is told that this one is committed, but has no vote.
   std::optional<LogIndex> removed_at = {};
@@ -92,6 +94,8 @@ struct Progress {
     into.in_flight = knows_match ? previous(next_index).value - match_index.value : 0;
     into.needs_snapshot = mode == Mode::snapshot;
     into.last_contact = last_contact;
+    into.level = level;
+    into.runs_go = runs_go();
   }
 
   void clear_failures() {

@@ -21,9 +21,14 @@ class Reads {
   };
 
   void add(Waiting read) {
-    if (newest_sent_ == newest_) ++newest_.value;  // too late for the newest round
-    read.round = newest_;
+    read.round = unsent_round();
     waiting_.push_back(read);
+  }
+
+  /// Returns a round that no request has carried yet.
+  ReadRound unsent_round() {
+    if (newest_sent_ == newest_) ++newest_.value;
+    return newest_;
   }
 
   /// Returns the newest round, for a request that is sent now.

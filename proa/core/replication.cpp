@@ -117,7 +117,7 @@ bool Consensus::has_entries_for(const Progress& peer) const {
 void Consensus::send_entries(Leader& leader) {
   for (Progress& peer : leader.peers) {
     const bool has_left = peer.removed_at && *peer.removed_at <= commit_index_;
-    if (!peer.may_send() || (has_left && !peer.idle_append_due)) continue;
+    if (!peer.may_send() || (has_left && !peer.idle_append_due) || !may_get_entries(peer)) continue;
     if (peer.mode != Progress::Mode::snapshot && !has_entries_for(peer)) lack_entries_for(peer);
     if (peer.mode == Progress::Mode::snapshot) {
       send_snapshot(leader, peer);
@@ -193,7 +193,8 @@ void Consensus::on(Instant now, const RequestFailed& failed) {
       }
       peer->catches_up_from.reset();
       peer->still_applies = true;  // it may be starting; its next reply tells
-      give_vote_if_due(now, *leader, *peer);
+      peer->level = 0;             // it may start with another version
+      peer->checks_level = false;
     }
   }
   transfer_request_failed(now, *leader, failed);
@@ -247,6 +248,7 @@ void Consensus::on(Instant now, const Replied<AppendEntriesReply>& replied) {
     constexpr std::uint64_t kBusyLagMax = 65536;  // as many entries as a leader takes by default
     peer->round_trip.add(replied.what.sent_at, now);
     peer->applied_index = reply.applied;
+    if (reply.success) note_level(*peer, reply.level);
     const IndexRange unapplied{.first = next(reply.applied), .last = reply.last_log};
     peer->still_applies = !peer->may_run_go() && unapplied.size() > kBusyLagMax;
   }
@@ -255,6 +257,7 @@ void Consensus::on(Instant now, const Replied<AppendEntriesReply>& replied) {
     reply.success ? append_accepted(now, *peer, replied.what.last)
                   : append_rejected(now, *peer, replied);
   }
+  begin_waiting_changes(now);
 }
 
 void Consensus::on(Instant, const CommitAwaited& awaited) {

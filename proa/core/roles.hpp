@@ -62,6 +62,14 @@ struct ApplyLag {
   std::optional<Instant> since = {};  ///< when it was noticed that a voter has applied that entry
 };
 
+/// Finds out which peers can commit a change: they answer a request that is sent after the check
+/// began, and store the log that the leader had then.
+struct MajorityCheck {
+  ReadRound round = {};
+  LogIndex log_end = {};
+  Instant deadline = {};
+};
+
 struct Leader {
   Term term = {};                    ///< the term it was elected in
   LogIndex first_index = {};         ///< its first entry, a no-op; see Consensus::advance_commit
@@ -74,6 +82,7 @@ struct Leader {
   LogIndex restored = {};  ///< the end of the last snapshot of a user in this term
   std::optional<ApplyLag> apply_lag = {};
   std::deque<ChangeRequested> waiting_changes = {};
+  std::optional<MajorityCheck> check = {};  ///< for the first of waiting_changes
   /// Calls of add_voter whose server is still a nonvoter, see may_get_vote; each server once.
   std::vector<ChangeRequested> new_voters = {};
 

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <vector>
@@ -57,6 +58,7 @@ struct Start {
   ServerId self = a;
   bool pre_vote = false;  ///< most tests are shorter without
   bool apply_before_sync = false;
+  std::uint64_t level = 1;
 };
 
 inline Options options_for(const Start& start) {
@@ -67,6 +69,7 @@ inline Options options_for(const Start& start) {
           .leader_lease_timeout = 500ms,
           .pre_vote = start.pre_vote,
           .apply_before_sync = start.apply_before_sync,
+          .level = start.level,
           .seed = 1};
 }
 
@@ -165,6 +168,56 @@ inline std::vector<Sent> elect(Consensus& server) {
 
 inline Input acknowledged(const ServerId& from, const Sent& what) {
   return replied(from, AppendEntriesReply{.term = what.term, .success = true}, what);
+}
+
+/// A leader whose no-op, entry 2, is committed and stored by all.
+inline Consensus leader_of_members(const Configuration& configuration = voters({a, b, c}),
+                                   std::uint64_t level = 1) {
+  Consensus server = test::server({.configuration = configuration, .level = level});
+  for (const Sent& sent : elect(server)) {
+    for (const Server& each : configuration.servers) {
+      if (each.id != a) server.step(late(), acknowledged(each.id, sent));
+    }
+  }
+  server.take_effects();
+  return server;
+}
+
+/// How a peer answers in run_leader.
+struct Answering {
+  ServerId id = {};
+  std::uint64_t level = 0;  ///< that it tells
+  bool stores = true;       ///< false: it answers only heartbeats
+};
+
+/// Runs a leader for `time` from `now` on. Returns the calls that failed.
+inline std::vector<Completion> run_leader(Consensus& server, Instant& now, Duration time,
+                                          const std::vector<Answering>& peers) {
+  std::vector<Completion> failed;
+  for (const Instant end = now + time; now < end; now = now + 50ms) {
+    server.step(now, DeadlineReached{});
+    const Effects effects = server.take_effects();
+    failed.insert(failed.end(), effects.complete.begin(), effects.complete.end());
+    if (effects.write) server.step(now, Persisted{effects.write->ticket});
+    for (const SendEntries& send : effects.entries_now) {
+      const Sent sent = carry_out(server, send, now);
+      const auto peer = std::ranges::find(peers, send.to, &Answering::id);
+      if (peer != peers.end() && peer->stores) server.step(now, acknowledged(send.to, sent));
+    }
+    for (const Send& send : effects.send_now) {
+      const auto& request = std::get<SendRequest>(send);
+      if (request.what.kind != SentKind::heartbeat) continue;
+      const auto peer = std::ranges::find(peers, request.to, &Answering::id);
+      if (peer == peers.end()) {
+        server.step(now, RequestFailed{.to = request.to, .what = request.what});
+        continue;
+      }
+      const AppendEntriesReply reply{
+          .term = request.what.term, .success = true, .level = peer->level};
+      server.step(now, replied(request.to, reply, request.what));
+    }
+  }
+  return failed;
 }
 
 inline Input rejected(const ServerId& from, const Sent& what, std::uint64_t last_log,

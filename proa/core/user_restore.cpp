@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "proa/base/assert.hpp"
@@ -77,7 +78,11 @@ void Consensus::on(Instant now, const RestoreEnded& ended) {
     return begin_waiting_changes(now);
   }
   continue_after_restored(done.last);
-  append_own({.kind = EntryKind::noop, .first_proposal = done.id});
+  if (latest().level == 1) return append_own({.kind = EntryKind::noop, .first_proposal = done.id});
+  // The restored state may have an older level, so the state machines get the present one again.
+  append_own({.kind = EntryKind::configuration,
+              .first_proposal = done.id,
+              .configuration = std::make_shared<const Configuration>(latest())});
 }
 
 /// Leadership is lost. The next start would continue from a stored snapshot and drop the log, with

@@ -28,7 +28,8 @@ struct View {
   ConfigurationAt committed_configuration = {};
   std::uint64_t configurations_revision = 0;  ///< changes with the configurations; 0: none copied
   std::optional<Instant> last_contact = {};
-  ClusterId cluster = {};  ///< 0: not known yet
+  ClusterId cluster = {};          ///< 0: not known yet
+  std::uint64_t needed_level = 1;  ///< a server that cannot do it must stop
   /// Why a new cluster gets no leader; see Consensus::may_begin_cluster.
   std::string bootstrap_obstacle = {};
   LogIndex catch_up_to = {};             ///< HardState::catch_up_to

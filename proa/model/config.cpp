@@ -39,6 +39,7 @@ Result<void> check(const SizeBound& bound) {
 
 Result<void> check_added_fields(const Config& config) {
   for (const SizeBound& bound : {
+           SizeBound{.field = "level", .value = config.level, .least = 1},
            SizeBound{.field = "append_bytes_max", .value = config.append_bytes_max, .least = 1},
            SizeBound{.field = "inbox_requests_max", .value = config.inbox_requests_max, .least = 1},
            SizeBound{.field = "inbox_bytes_max", .value = config.inbox_bytes_max, .least = 1},
@@ -72,6 +73,11 @@ Result<void> check_added_fields(const Config& config) {
 
 }  // namespace
 
+const std::shared_ptr<Logger>& default_logger() {
+  static const std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();
+  return logger;
+}
+
 bool checks_snapshots_by_default() {
 #ifdef PROA_CHECK_SNAPSHOTS
   return true;
@@ -103,6 +109,14 @@ Result<void> validate(const Config& config) {
                    to_string(config.heartbeat_timeout) + ")");
   }
   return check_added_fields(config);
+}
+
+Result<void> check_level(const Config& config, std::uint64_t cluster_level) {
+  if (cluster_level <= config.level) return {};
+  return refused(Errc::unsupported_protocol,
+                 "the cluster is at level " + std::to_string(cluster_level) + ", but " +
+                     config.local_id.value + " runs a version that can do only level " +
+                     std::to_string(config.level) + "; upgrade this server. Its data is intact");
 }
 
 }  // namespace proa

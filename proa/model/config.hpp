@@ -42,6 +42,10 @@ struct ReloadableConfig {
   friend bool operator==(const ReloadableConfig&, const ReloadableConfig&) = default;
 };
 
+/// The default of Config::logger. It logs nothing itself: a node replaces it by Runtime::logger,
+/// which on a real machine writes warnings and errors to standard error.
+const std::shared_ptr<Logger>& default_logger();
+
 bool checks_snapshots_by_default();  ///< in a debug build without PROA_TESTS
 
 /// Settings of one node. Those that hashicorp/raft has too have its bounds and, except for
@@ -50,6 +54,11 @@ bool checks_snapshots_by_default();  ///< in a debug build without PROA_TESTS
 struct Config : ReloadableConfig {
   int protocol_version = 3;  ///< must be 3; messages of older versions are still decoded
   ServerId local_id = {};    ///< must not be empty
+  /// The newest level that this program can do; at least 1. Raise it in each version whose state
+  /// machine has new commands, and give these that CommandWithExtensions::level. The leader raises
+  /// Status::level once all members can do more. From then on a server with a lower level stops or
+  /// refuses to start. Servers of hashicorp/raft have level 1.
+  std::uint64_t level = 1;
 
   /// A leader that hears from no majority for so long steps down; 5 ms .. heartbeat_timeout.
   /// An idle leader sends something after twice commit_timeout or a fifth of heartbeat_timeout,
@@ -123,12 +132,12 @@ struct Config : ReloadableConfig {
   /// unless the directory holds nothing else.
   bool no_snapshot_restore_on_start = false;
   bool restore_committed_logs = false;  ///< apply up to the commit index hint before create returns
-  bool shutdown_on_remove = true;  ///< a leader stops once its removal or demotion is committed
+  bool shutdown_on_remove = true;       ///< a leader stops once its removal is committed
   /// How long a server that stops waits for a snapshot that a threshold has begun; may be 0. Then
   /// further writes to its sink fail with Errc::shutdown, and the log keeps its entries.
   Duration shutdown_snapshot_wait = Duration::max();
 
-  std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();
+  std::shared_ptr<Logger> logger = default_logger();  ///< for silence, give a NullLogger
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
   /// Finds a Fsm::Snapshot that refers to state which apply changes. Each snapshot is also taken
   /// and written on the fsm lane, where no command runs meanwhile. If the bytes of both differ, the
@@ -139,5 +148,8 @@ struct Config : ReloadableConfig {
 /// Checks the rules of hashicorp/raft's ValidateConfig in the same order, then the other fields.
 /// Errors: invalid_config; the detail names the field, the value and the bound.
 Result<void> validate(const Config& config);
+
+/// Errors: unsupported_protocol, if a server with `config` cannot do this level of its cluster.
+Result<void> check_level(const Config& config, std::uint64_t cluster_level);
 
 }  // namespace proa

@@ -39,6 +39,7 @@ Result<void> validate(const Configuration& configuration) {
   }
   if (configuration.voters() == 0)
     return invalid("need at least one voter", to_string(configuration));
+  if (configuration.level == 0) return invalid("level 0", "the first level is 1");
   return {};
 }
 
@@ -48,7 +49,8 @@ std::string to_string(const Configuration& configuration) {
     if (text.size() > 2) text += ' ';
     text += to_string(server);
   }
-  return text + "]}";
+  text += "]}";
+  return configuration.level > 1 ? text + " at level " + std::to_string(configuration.level) : text;
 }
 
 }  // namespace proa

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,9 @@ namespace proa {
 /// The servers of the cluster. Their order matters for equality.
 struct Configuration {
   std::vector<Server> servers = {};
+  /// The level of the cluster: every member could do it when the leader set it. It never falls. See
+  /// Config::level.
+  std::uint64_t level = 1;
 
   bool empty() const { return servers.empty(); }
   const Server* find(const ServerId& id) const;  ///< nullptr: not a member
@@ -35,6 +39,7 @@ struct ConfigurationAt {
 /// invalid server.
 Result<void> validate(const Configuration& configuration);
 
-std::string to_string(const Configuration& configuration);  ///< as hashicorp/raft: `{[{...} ...]}`
+/// As hashicorp/raft: `{[{...} ...]}`. A level above 1 follows.
+std::string to_string(const Configuration& configuration);
 
 }  // namespace proa

@@ -16,6 +16,8 @@ struct PeerProgress {
   bool needs_snapshot = false;     ///< the log no longer has its next entry; it gets a snapshot
   Instant last_contact = {};       ///< the last reply, at first the beginning of the replication
   Duration last_contact_age = {};  ///< time since last_contact
+  std::uint64_t level = 0;         ///< its Config::level; 0 while it answers no heartbeats
+  bool runs_go = false;            ///< it answers as hashicorp/raft 1.3.7 or later does
   friend bool operator==(const PeerProgress&, const PeerProgress&) = default;
 };
 

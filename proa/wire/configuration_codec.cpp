@@ -1,5 +1,7 @@
 #include "proa/wire/configuration_codec.hpp"
 
+#include <algorithm>
+
 #include "proa/wire/msgpack_reader.hpp"
 #include "proa/wire/msgpack_writer.hpp"
 
@@ -40,7 +42,12 @@ Failure malformed(const MsgpackReader& in, const std::string& what) {
 
 SharedBytes encode_configuration(const Configuration& configuration) {
   MsgpackWriter out;
-  out.map_header(1);
+  const bool has_level = configuration.level > 1;
+  out.map_header(has_level ? 2 : 1);
+  if (has_level) {
+    out.key("ProaLevel");
+    out.unsigned_number(configuration.level);
+  }
   out.key("Servers");
   out.array_header(configuration.servers.size());
   for (const Server& server : configuration.servers) {
@@ -60,9 +67,11 @@ Result<Configuration> decode_configuration(ByteView bytes) {
   MsgpackReader in{bytes};
   Configuration configuration;
   const bool is_read = read_struct(in, kDeclared, [&](std::string_view name) {
+    if (name == "ProaLevel") return in.unsigned_number(configuration.level);
     return name == "Servers" ? read_servers(in, configuration.servers) : in.skip();
   });
   if (!is_read) return malformed(in, "a configuration");
+  configuration.level = std::max<std::uint64_t>(configuration.level, 1);
   return configuration;
 }
 
