@@ -72,6 +72,8 @@ void Driver::warn_if_log_lags() const {
 /// The stop does not wait for answers that are too large for that.
 void Driver::leave_if_due() {
   if (!running()) return;
+  if (Result<void> can_do = check_level(parts_.config, view_.needed_level); !can_do)
+    return stop_after(std::move(can_do).error());
   if (hand_over_ && !core_.leads()) leave_when_applied();
   if (awaits_transfer_ && !leave_after_ && !core_.transfers()) {
     awaits_transfer_ = false;

@@ -16,6 +16,8 @@ namespace {
 constexpr Duration kApplyLimit = std::chrono::seconds{10};
 /// A change waits for earlier ones, and until a new voter has caught up.
 constexpr Duration kChangeLimit = std::chrono::hours{1};
+/// Added to the kind of a change.
+constexpr std::uint8_t kForcedChange = 128;
 
 SharedBytes part_of(const SharedBytes& body, ByteView part) { return {body.owner(), part}; }
 
@@ -85,7 +87,8 @@ void LeaderCalls::read_index(Term term, LogIndex committed, Duration limit,
 
 void LeaderCalls::change(const core::ChangeRequested& change, Fn<void(Result<LogIndex>)> done) {
   CallWriter writer;
-  writer.text(from_.follower.value).u8(static_cast<std::uint8_t>(change.kind));
+  const int kind = std::to_underlying(change.kind) + (change.is_forced ? kForcedChange : 0);
+  writer.text(from_.follower.value).u8(static_cast<std::uint8_t>(kind));
   writer.server(change.server).u64(change.based_on.value);
   peer_.call(kCallChange, writer.take(), kChangeLimit,
              [done = std::move(done)](Result<SharedBytes> answer) mutable {
@@ -168,8 +171,10 @@ void on_change(driver::Driver& driver, const SharedBytes& body, Answer respond) 
   constexpr auto kLast = static_cast<std::uint8_t>(core::ChangeKind::remove_server);
   CallReader reader{body};
   const ServerId follower{reader.text()};
-  const std::uint8_t kind = reader.u8();
-  core::ChangeRequested change{.server = reader.server()};
+  const std::uint8_t kind_and_force = reader.u8();
+  const int kind = kind_and_force % kForcedChange;
+  core::ChangeRequested change{.server = reader.server(),
+                               .is_forced = kForcedChange <= kind_and_force};
   change.based_on = {reader.u64()};
   if (auto whole = reader.finish("a forwarded change"); !whole || kLast < kind) {
     return respond(

@@ -56,6 +56,21 @@ void update(Status& status, const core::View& view, LogIndex applied, Changes ch
   if (!changes.configurations) return;
   status.latest_configuration = view.latest_configuration;
   status.committed_configuration = view.committed_configuration;
+  status.level = view.committed_configuration.configuration.level;
+}
+
+/// Only a leader knows the levels of the other servers.
+std::string who_holds_back(const Status& status, std::uint64_t level) {
+  std::string names;
+  for (const PeerProgress& peer : status.peers) {
+    if (level <= peer.level || !status.latest_configuration.configuration.is_member(peer.id))
+      continue;
+    names += (names.empty() ? ": " : ", ") + peer.id.value;
+    names += peer.level == 0 ? " does not answer"
+             : peer.runs_go  ? " runs hashicorp/raft"
+                             : " has level " + std::to_string(peer.level);
+  }
+  return names;
 }
 
 }  // namespace
@@ -206,6 +221,18 @@ Status Publisher::status() const {
   for (PeerProgress& peer : status.peers)
     peer.last_contact_age = now - peer.last_contact;
   return status;
+}
+
+Result<void> Publisher::require_level(std::uint64_t level, const char* what) const {
+  if (level <= 1) return {};
+  return status_.with([&](const Status& status) -> Result<void> {
+    if (level <= status.level) return {};
+    return refused(Errc::unsupported_by_leader,
+                   std::string{what} + " needs level " + std::to_string(level) +
+                       ", but the cluster is at level " + std::to_string(status.level) +
+                       who_holds_back(status, level) +
+                       "; the level rises when all members are upgraded and answer");
+  });
 }
 
 /// Until the observer has heard of the present state, which is known on the loop, it hears nothing.

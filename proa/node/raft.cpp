@@ -47,6 +47,12 @@ std::optional<Error> Raft::Inner::wake_or_refuse(Inbox::Pushed pushed) const {
   return std::nullopt;
 }
 
+Result<void> Raft::Inner::check(const CommandWithExtensions& command) const {
+  const std::size_t bytes = command.command.size() + command.extensions.size();
+  if (bytes > config.command_bytes_max) return fail(too_large(bytes, config.command_bytes_max));
+  return publisher->require_level(command.level, "the command");
+}
+
 void Raft::Inner::submit(Proposal&& proposal) const {
   if (auto error = wake_or_refuse(inbox->push(std::move(proposal)))) {
     // NOLINTNEXTLINE(bugprone-use-after-move): what is refused stays here
@@ -65,6 +71,9 @@ Result<std::unique_ptr<Raft>> Raft::create(Config config, std::shared_ptr<Fsm> f
                                            std::shared_ptr<StableStore> stable,
                                            std::shared_ptr<SnapshotStore> snapshots,
                                            std::shared_ptr<Transport> transport) {
+  if (config.logger == default_logger() && transport != nullptr) {
+    if (auto logger = transport->runtime()->logger()) config.logger = std::move(logger);
+  }
   return create_raft({.config = std::move(config),
                       .fsm = std::move(fsm),
                       .logs = std::move(logs),
@@ -82,14 +91,15 @@ Raft::~Raft() {
   inner_->runtime->ended() ? close() : inner_->runtime->run_on_loop(close);
 }
 
-Future<void> Raft::bootstrap_cluster(Configuration configuration) {
+Future<void> Raft::bootstrap_cluster(Configuration configuration, ClusterId cluster) {
   if (Result<void> checked = validate(configuration); !checked) {
     auto promise = inner_->promise<void>();
     Future<void> future = promise.future();
     promise.complete(std::move(checked));
     return future;
   }
-  return inner_->submit(driver::BootstrapCall{std::move(configuration), inner_->promise<void>()});
+  return inner_->submit(
+      driver::BootstrapCall{std::move(configuration), inner_->promise<void>(), cluster});
 }
 
 Future<Applied> Raft::apply(SharedBytes command) {
@@ -99,9 +109,8 @@ Future<Applied> Raft::apply(SharedBytes command) {
 Future<Applied> Raft::apply(CommandWithExtensions command) {
   auto promise = inner_->promise<Applied>();
   Future<Applied> future = promise.future();
-  const std::size_t bytes = command.command.size() + command.extensions.size();
-  if (const std::size_t bytes_max = inner_->config.command_bytes_max; bytes > bytes_max) {
-    promise.complete(fail(too_large(bytes, bytes_max)));
+  if (Result<void> checked = inner_->check(command); !checked) {
+    promise.complete(fail(std::move(checked).error()));
     return future;
   }
   inner_->submit({.data = std::move(command.command),
@@ -124,13 +133,11 @@ std::vector<Future<Applied>> Raft::apply_commands(std::vector<CommandWithExtensi
   std::vector<Proposal> proposals;
   futures.reserve(commands.size());
   proposals.reserve(commands.size());
-  const std::size_t bytes_max = inner_->config.command_bytes_max;
   for (CommandWithExtensions& one : commands) {
     auto promise = inner_->promise<Applied>();
     futures.push_back(promise.future());
-    const std::size_t bytes = one.command.size() + one.extensions.size();
-    if (bytes > bytes_max) {
-      promise.complete(fail(too_large(bytes, bytes_max)));
+    if (Result<void> checked = inner_->check(one); !checked) {
+      promise.complete(fail(std::move(checked).error()));
       continue;
     }
     proposals.push_back({.data = std::move(one.command),
@@ -190,16 +197,19 @@ Future<LogIndex> Raft::add_nonvoter(Server server, LogIndex based_on) {
       inner_->promise<LogIndex>()});
 }
 
-Future<LogIndex> Raft::demote_voter(ServerId server, LogIndex based_on) {
-  return inner_->submit(driver::ChangeCall{
-      {.kind = ChangeKind::demote_voter, .server = {.id = std::move(server)}, .based_on = based_on},
-      inner_->promise<LogIndex>()});
+Future<LogIndex> Raft::demote_voter(ServerId server, LogIndex based_on, WithoutMajority rule) {
+  return inner_->submit(driver::ChangeCall{{.kind = ChangeKind::demote_voter,
+                                            .server = {.id = std::move(server)},
+                                            .based_on = based_on,
+                                            .is_forced = rule == WithoutMajority::proceed},
+                                           inner_->promise<LogIndex>()});
 }
 
-Future<LogIndex> Raft::remove_server(ServerId server, LogIndex based_on) {
+Future<LogIndex> Raft::remove_server(ServerId server, LogIndex based_on, WithoutMajority rule) {
   return inner_->submit(driver::ChangeCall{{.kind = ChangeKind::remove_server,
                                             .server = {.id = std::move(server)},
-                                            .based_on = based_on},
+                                            .based_on = based_on,
+                                            .is_forced = rule == WithoutMajority::proceed},
                                            inner_->promise<LogIndex>()});
 }
 
@@ -220,6 +230,11 @@ Future<void> Raft::restore(SnapshotMeta meta, std::unique_ptr<ByteSource> source
   Future<void> future = restored.future();
   if (source == nullptr) {
     restored.complete(refused(Errc::invalid_config, "the source of a restore must not be null"));
+    return future;
+  }
+  const std::uint64_t level = meta.configuration.configuration.level;
+  if (Result<void> checked = inner_->publisher->require_level(level, "the snapshot"); !checked) {
+    restored.complete(std::move(checked));
     return future;
   }
   Future<LogIndex> committed = inner_->submit(

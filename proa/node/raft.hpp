@@ -29,6 +29,15 @@ struct CommandWithExtensions {
   /// Commands with the same number are executed in the order of the calls, also if the leader
   /// changes meanwhile. Others may change places then.
   std::uint64_t client = 0;
+  /// The first Config::level whose state machine can do this command. While Status::level is lower,
+  /// the command is refused with Errc::unsupported_by_leader.
+  std::uint64_t level = 1;
+};
+
+/// What the leader does with a removal or demotion after which it would reach no majority.
+enum class WithoutMajority : std::uint8_t {
+  refuse,
+  proceed  ///< the cluster then takes no writes until a majority of the remaining voters runs
 };
 
 /// The settings of a node and its parts.
@@ -70,9 +79,10 @@ class Raft {
   /// Founds a new cluster on this running server, which must have no state, as
   /// Raft.BootstrapCluster of hashicorp/raft. Call it on each server of `configuration`: a server
   /// votes only once it has a configuration. Completes when this server has stored it; an election
-  /// follows. Errors: invalid_config, also if this server has no vote in it; cannot_bootstrap,
-  /// busy, shutdown.
-  Future<void> bootstrap_cluster(Configuration configuration);
+  /// follows. `cluster` is its identity, the same on each server; 0: one that follows from
+  /// `configuration`. Errors: invalid_config, also if this server has no vote in it;
+  /// cannot_bootstrap, busy, shutdown.
+  Future<void> bootstrap_cluster(Configuration configuration, ClusterId cluster = {});
 
   /// Replicates one command and applies it (paper §5.3). Completes once this server has applied it;
   /// on a follower with Config::responses, once the leader has. Never blocks: if the inbox is full,
@@ -109,8 +119,10 @@ class Raft {
   }
   /// Completes once this server has applied everything that a linearizable read must see, with the
   /// last such index, which a majority has confirmed (thesis §6.4). For state machines that any
-  /// thread may read; ask again if Fsm::restore has run between the call and the read. Errors:
-  /// not_leader, leadership_lost, busy, io_error (the disk of this server hangs), shutdown.
+  /// thread may read. It does not complete while the state machine has a restored snapshot that a
+  /// majority may lack. A restore can begin afterwards, so read in the future's callback, or ask
+  /// again if Fsm::restore has run since. Errors: not_leader, leadership_lost, busy, io_error (the
+  /// disk of this server hangs), shutdown.
   Future<LogIndex> read_index();
   /// As read_index, for a read that your program has sent from `follower` to this server. `term`
   /// must be the Status::term that the follower had after the read began, while it ran as the only
@@ -127,8 +139,9 @@ class Raft {
   /// might never get. Errors: snapshot_not_found, corrupt, io_error, busy, shutdown.
   Future<OpenSnapshot> open_snapshot(std::string id = {});
   /// Replaces the state of the whole cluster by that of a snapshot, which may come from another
-  /// cluster. `source` must yield `meta.size` bytes of state. Of `meta`, only index and size are
-  /// used; the configuration stays. Completes once a majority has the state. Later writes are lost.
+  /// cluster. `source` must yield `meta.size` bytes of state. Of `meta`, only index, size and level
+  /// are used; the configuration stays. Completes once a majority has the state. Later writes are
+  /// lost. A snapshot of a higher level than Status::level is refused as unsupported_by_leader.
   /// Errors: not_leader, busy, invalid_config, corrupt, io_error, and those of Fsm::restore
   /// (nothing happened); leadership_lost, shutdown (servers may differ; call it again).
   ///
@@ -153,17 +166,25 @@ class Raft {
 
   /// These methods change the configuration by one server (thesis §4.1). The leader uses the new
   /// configuration from the moment it appends it. The future completes with its index once it is
-  /// committed and applied here. A change waits until the previous one is committed. A new voter
-  /// is a nonvoter until it has caught up, and add_voter waits for that. One that does not answer
-  /// gets its vote at once if a majority answers without it. If the leader changes meanwhile, call
-  /// add_voter again. `based_on` is the index of the configuration that this change assumes; 0:
-  /// the latest.
-  /// Errors: not_leader, invalid_config, busy, leadership_transfer_in_progress (nothing happened);
-  /// configuration_changed, leadership_lost, shutdown (see Error::outcome).
-  Future<LogIndex> add_voter(Server server, LogIndex based_on);        ///< or changes its address
-  Future<LogIndex> add_nonvoter(Server server, LogIndex based_on);     ///< a voter keeps its vote
-  Future<LogIndex> demote_voter(ServerId server, LogIndex based_on);   ///< as add_voter
-  Future<LogIndex> remove_server(ServerId server, LogIndex based_on);  ///< as add_voter
+  /// committed and applied here. A change waits until the previous one is committed. `based_on` is
+  /// the index of the configuration that this change assumes; 0: the latest.
+  ///
+  /// The leader refuses a change of the voters unless a majority of the resulting voters answers it
+  /// and has its log, within two election timeouts. A voter at a new address does not count.
+  /// Errors: not_leader, invalid_config, busy, leadership_transfer_in_progress,
+  /// configuration_changed, deadline, leadership_lost, shutdown (see Error::outcome).
+  ///
+  /// add_voter makes a new server a nonvoter, and gives it the vote once it has the data. The
+  /// server stays a nonvoter if it is silent for 30 s, needs more than an hour or has too low a
+  /// Config::level, or if the leader changes; then call add_voter again.
+  Future<LogIndex> add_voter(Server server, LogIndex based_on);     ///< or changes its address
+  Future<LogIndex> add_nonvoter(Server server, LogIndex based_on);  ///< a voter keeps its vote
+  /// These two first wait for earlier calls of add_voter; after 45 s they fail with busy. A leader
+  /// that loses its vote hands over. After a demotion it goes on as a nonvoter.
+  Future<LogIndex> demote_voter(ServerId server, LogIndex based_on,
+                                WithoutMajority rule = WithoutMajority::refuse);
+  Future<LogIndex> remove_server(ServerId server, LogIndex based_on,
+                                 WithoutMajority rule = WithoutMajority::refuse);
   /// Transfers leadership to `to` (thesis §3.10), or to the voter with the longest matching log of
   /// those that answered lately and have applied most of it. Without `to`, it tries the next voter
   /// if the chosen one is unreachable. Proposals are refused meanwhile. Completes when this server

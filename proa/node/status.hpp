@@ -19,7 +19,8 @@ enum class Role : std::uint8_t { follower, candidate, leader, shutdown };
 struct Status {
   Role role = Role::follower;
   Term term = {};
-  ClusterId cluster = {};  ///< the identity of the cluster; 0: not known yet
+  ClusterId cluster = {};   ///< the identity of the cluster; 0: not known yet
+  std::uint64_t level = 1;  ///< of committed_configuration; commands up to this level are taken
 
   std::optional<Server> leader = {};         ///< the leader of `term`, if this server knows it
   std::string leader_published = {};         ///< Config::published of `leader`; empty: not known

@@ -30,6 +30,8 @@ struct Raft::Inner {
   }
   /// Wakes the loop if the inbox asks for it. Returns the error if the inbox has refused.
   std::optional<Error> wake_or_refuse(driver::Inbox::Pushed pushed) const;
+  /// Errors: command_too_large, and that of Publisher::require_level.
+  Result<void> check(const CommandWithExtensions& command) const;
   /// Puts a proposal with a caller into the inbox, or fails it.
   void submit(driver::Proposal&& proposal) const;
   /// Puts a call into the inbox, or fails it. Returns the future of its promise.

@@ -33,6 +33,8 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
   void set_leader_published(const ServerId& leader, const std::string& text);
 
   Status status() const;  ///< with the ages of this moment
+  /// Errors: unsupported_by_leader, if Status::level is too low for `what`.
+  Result<void> require_level(std::uint64_t level, const char* what) const;
   Subscription observe_all(Fn<void(const AnyEvent&)> callback);
   void forget(std::uint64_t observer);
   Future<Error> stopped();
