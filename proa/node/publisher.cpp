@@ -277,6 +277,9 @@ Future<Error> Publisher::stopped() {
   Future<Error> future = promise.future();
   const std::optional<Result<Error>> known =
       end_.with([&](End& end) -> std::optional<Result<Error>> {
+        if (end.waiting.size() == end.waiting.capacity()) {
+          std::erase_if(end.waiting, [](const Promise<Error>& one) { return one.is_given_up(); });
+        }
         if (!end.why) end.waiting.push_back(std::move(promise));
         return end.why;
       });

@@ -83,7 +83,9 @@ Result<std::unique_ptr<Raft>> Raft::create(Config config, std::shared_ptr<Fsm> f
                      nullptr);
 }
 
-Raft::Raft(std::unique_ptr<Inner> inner) : inner_(std::move(inner)) {}
+Raft::Raft(std::unique_ptr<Inner> inner) : inner_(std::move(inner)) {
+  inner_->clock = inner_->driver->clock();
+}
 
 Raft::~Raft() {
   PROA_ASSERT(!inner_->runtime->on_loop());
@@ -152,6 +154,10 @@ std::vector<Future<Applied>> Raft::apply_commands(std::vector<CommandWithExtensi
   for (Proposal& left : std::span{proposals}.subspan(taken))
     complete_waiter(left.waiter, fail(refused ? *refused : inbox_is_full()));
   return futures;
+}
+
+Future<void> Raft::withdraw(std::uint64_t client) {
+  return inner_->submit(driver::WithdrawCall{client, inner_->promise<void>()});
 }
 
 Future<LogIndex> Raft::barrier() {
@@ -268,6 +274,12 @@ Result<void> Raft::reload(const ReloadableConfig& config) {
 }
 
 ReloadableConfig Raft::reloadable_config() const { return inner_->reloadable.copy(); }
+
+WallTime Raft::now() const { return inner_->clock->now(); }
+
+void Raft::raise_time(WallTime at_least) {
+  inner_->clock->raise(driver::unix_nanoseconds(at_least));
+}
 
 Status Raft::status() const { return inner_->publisher->status(); }
 

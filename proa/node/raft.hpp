@@ -99,6 +99,10 @@ class Raft {
   std::vector<Future<Applied>> apply_all(std::vector<C> commands) {
     return apply_commands(std::move(commands));
   }
+  /// Fails the commands with this CommandWithExtensions::client that have not left this server,
+  /// with Errc::deadline and Outcome::not_executed, and completes after them. The client's other
+  /// open commands may be executed, but are not sent to a leader again. Errors: busy, shutdown.
+  Future<void> withdraw(std::uint64_t client);
   /// Completes once this server has applied everything before the barrier, with the barrier's
   /// index. Errors: as apply.
   Future<LogIndex> barrier();
@@ -202,6 +206,13 @@ class Raft {
   /// For new certificates or addresses, as CloseStreams of hashicorp/raft, if the transport can.
   void drop_connections();
 
+  /// The time of the cluster, also if the clock of this server is wrong. On the leader, later
+  /// entries get at least this time (Committed::appended_at). Never waits for the loop.
+  WallTime now() const;
+  /// The entries that this server appends from now on get at least this time, until a restore. For
+  /// a state with a later time than the log, such as that of a backup.
+  void raise_time(WallTime at_least);
+
   /// A copy of the last turn, made before its futures complete. Never waits for the loop.
   Status status() const;
   /// Calls `callback` on the loop for each event. It must return quickly. The first three events
@@ -218,8 +229,7 @@ class Raft {
   /// future, and those of queries that are on the fsm lane already.
   Future<void> shutdown();
   /// Completes with the reason when the node stops by itself, usually a disk error. Errors:
-  /// shutdown, if it was shut down, also by Config::shutdown_on_remove. Each call takes memory
-  /// until then, so do not poll with it.
+  /// shutdown, if it was shut down, also by Config::shutdown_on_remove.
   Future<Error> stopped();
 
  private:

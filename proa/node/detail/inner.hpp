@@ -20,6 +20,7 @@ struct Raft::Inner {
   std::shared_ptr<driver::Inbox> inbox = {};
   std::shared_ptr<Publisher> publisher = {};
   std::shared_ptr<driver::Driver> driver = {};
+  std::shared_ptr<driver::ClusterClock> clock = {};
   std::shared_ptr<LeaderText> leader_text = {};  ///< may be absent
   Config config = {};
   Guarded<ReloadableConfig> reloadable = {};  ///< as given to the loop last
