@@ -113,14 +113,16 @@ void on_apply(const std::shared_ptr<ResponseSender>& responses, driver::Driver& 
   if (auto whole = reader.finish("a forwarded command"); !whole) {
     return respond(refused(Errc::protocol_error, whole.error().detail));
   }
-  if (auto known = responses->codec().check(command.data); !known) {
-    return respond(refused(Errc::unsupported_by_leader, known.error().detail));
-  }
-  driver.apply_for(from, std::move(command),
-                   [responses, connection = std::move(connection),
-                    respond = std::move(respond)](Result<Applied> applied) mutable {
-                     responses->send(connection, std::move(applied), std::move(respond));
-                   });
+  Result<ResponseCodec::Admission> admitted = responses->codec().admit(command.data);
+  if (!admitted) return respond(fail(std::move(admitted).error()));
+  if (admitted->response) return respond(*std::move(admitted->response));
+  driver.apply_for(
+      from, std::move(command),
+      [responses, connection = std::move(connection), ended = std::move(admitted->ended),
+       respond = std::move(respond)](Result<Applied> applied) mutable {
+        if (ended) ended();
+        responses->send(connection, std::move(applied), std::move(respond));
+      });
 }
 
 void on_propose(driver::Driver& driver, const SharedBytes& body, Answer respond) {
