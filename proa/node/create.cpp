@@ -11,6 +11,7 @@
 #include "proa/node/detail/fsm_guard.hpp"
 #include "proa/node/detail/inner.hpp"
 #include "proa/node/detail/restore_newest.hpp"
+#include "proa/node/detail/stored_level.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa {
@@ -90,6 +91,8 @@ Result<core::StoredState> recover(const RaftParts& parts) {
   PROA_TRY(restored.log, parts.logs->open());
   PROA_TRY(driver::check_log(*parts.stable, restored.log));
   PROA_TRY(parts.snapshots->open());
+  PROA_TRY(checked_stored_level(parts.config, *parts.snapshots, restored.log.log,
+                                restored.log.commit_hint));
   PROA_TRY(warn_of_unlisted(*parts.snapshots, *parts.config.logger));
   PROA_TRY(remove_abandoned(*parts.fsm, *parts.snapshots, *parts.config.logger, restored.log));
   PROA_TRY(restored.snapshot, snapshot_of(parts, restored));

@@ -20,7 +20,9 @@ namespace proa {
 struct Committed {
   LogIndex index = {};
   Term term = {};
-  WallTime appended_at = {};  ///< by the leader's clock; the same value on every server
+  /// The same on every server. It is the median of the voters' clocks (Raft::now), and goes back
+  /// only after Raft::restore or under a leader of hashicorp/raft.
+  WallTime appended_at = {};
   ByteView command = {};
   ByteView extensions = {};
 };
@@ -44,16 +46,14 @@ class Fsm {
   class Snapshot {
    public:
     virtual ~Snapshot() = default;
-    /// Writes the state of the moment when Fsm::snapshot() was called. apply waits until the first
-    /// call of sink.write has returned. So with a single call this may copy and write the current
-    /// state; with more calls, neither apply nor restore may change what this object refers to.
-    /// Each piece of write_pieces counts as a call. It need not close the sink. After an error of
-    /// the sink, or a cancel before a close, the snapshot fails.
+    /// Writes the state of the moment when Fsm::snapshot() was called. Unless is_copy() is true,
+    /// apply waits until this has returned, so it may write the current state. It need not close
+    /// the sink. After an error of the sink, or a cancel before a close, the snapshot fails.
     virtual Result<void> write_to(SnapshotSink& sink) = 0;
     /// True if no call of the Fsm changes what this object refers to. Then apply does not wait for
-    /// write_to. Without it a running server also calls write_to before each restore, and holds the
-    /// bytes in memory if they come in one call or are at most 16 MiB. Threads: the loop or the fsm
-    /// lane, before write_to.
+    /// write_to. Without it a running server also calls write_to before each restore, and holds up
+    /// to 256 MiB in memory; with a larger state it stops if the restore fails. Threads: the loop
+    /// or the fsm lane, before write_to.
     virtual bool is_copy() const { return false; }
   };
 

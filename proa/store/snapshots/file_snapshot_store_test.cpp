@@ -143,6 +143,7 @@ TEST(FileSnapshotStore, KeepsWhatAServerLearnedWithASnapshot) {
   SnapshotMeta meta = meta_at(3, 14);
   meta.cluster = {UINT64_MAX};
   meta.catch_up_to = {15};
+  meta.log_time = 1'800'000'000'123'456'789;
   const auto decoded = store::decode_meta(store::encode_meta({.meta = meta}));
   ASSERT_TRUE(decoded) << to_string(decoded.error());
   EXPECT_EQ(decoded->meta, meta);

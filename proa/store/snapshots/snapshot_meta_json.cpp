@@ -1,5 +1,6 @@
 #include "proa/store/snapshots/snapshot_meta_json.hpp"
 
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "proa/base/checksum.hpp"
@@ -212,8 +213,11 @@ std::string encode_meta(const MetaFile& file) {
                      encode(meta.configuration.configuration) + R"(,"ConfigurationIndex":)" +
                      std::to_string(meta.configuration.index.value) + R"(,"Size":)" +
                      std::to_string(meta.size) + R"(,"CRC":)" + crc;
+  if (const std::uint64_t level = meta.configuration.configuration.level; level > 1)
+    line += member("ProaLevel", level);
   if (meta.cluster != ClusterId{}) line += member("ProaCluster", meta.cluster.value);
   if (meta.catch_up_to != LogIndex{}) line += member("ProaCatchUpTo", meta.catch_up_to.value);
+  if (meta.log_time != 0) line += member("ProaLogTime", meta.log_time);
   const std::string own = base64(big_endian(crc64(view_of(line + "}\n"))));
   return line + std::string(kOwnKey) + own + std::string(kOwnEnd) + "\n";
 }
@@ -240,11 +244,14 @@ Result<MetaFile> decode_meta(std::string_view line) {
   PROA_TRY(meta.size, number(object, "Size"));
   PROA_TRY(meta.cluster.value, number(object, "ProaCluster"));
   PROA_TRY(meta.catch_up_to.value, number(object, "ProaCatchUpTo"));
+  PROA_TRY(meta.log_time, number(object, "ProaLogTime"));
   PROA_TRY(meta.configuration.index.value, number(object, "ConfigurationIndex"));
   PROA_TRY(meta.configuration.configuration, decode_configuration(object));
   if (version == 0) {
     PROA_TRY(meta.configuration, decode_peers(object, meta.last.index));
   }
+  PROA_TRY(const std::uint64_t level, number(object, "ProaLevel"));
+  meta.configuration.configuration.level = std::max<std::uint64_t>(level, 1);
   if (meta.size > static_cast<std::uint64_t>(INT64_MAX)) return malformed("Size is out of range");
   PROA_TRY(const std::string crc, text(object, "CRC"));
   file.crc = crc_of(crc);
