@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "proa/base/bytes.hpp"
@@ -21,7 +24,11 @@ namespace proa {
 ///     an integer, an enumeration, bool   its bytes, little endian
 ///     std::string                        its characters
 ///     other trivially copyable types     their bytes in memory: all servers must have the same
-///                                        kind of machine and version of the type; not pointers
+///                                        kind of machine and version of the type
+///
+/// A type that holds a pointer, a view or a reference at any depth has no codec. Neither has one
+/// with a union, which could hold these; a std::optional in a struct is one. The compiler can
+/// check only types with a constexpr constructor.
 ///
 /// For any other type specialise ValueCodec with the same two functions. Every server of the
 /// cluster and every later version of the program must be able to decode the result.
@@ -38,11 +45,39 @@ concept HasValueCodec = requires(const T& value, ByteView bytes) {
 namespace value_detail {
 
 template <class T>
-concept Number = std::is_integral_v<T> || std::is_enum_v<T>;
+concept Number = (std::is_integral_v<T> || std::is_enum_v<T>) && sizeof(T) <= sizeof(std::int64_t);
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wpedantic"
+/// Has the members of T for the compiler's check, but none of its bytes, which may be many.
+template <class T>
+struct MembersOf {
+  T none[0];
+  char byte;
+};
+#pragma GCC diagnostic pop
+
+/// A bit cast is a constant expression only to a type without pointers, references and unions, also
+/// among its private members.
+template <class T>
+concept HasOnlyNumbers = requires {
+  typename std::bool_constant<(
+      static_cast<void>(std::bit_cast<MembersOf<T>>(std::array<char, sizeof(MembersOf<T>)>{})),
+      true)>;
+};
+
+template <class T>
+inline constexpr bool kIsSelfContained = HasOnlyNumbers<T>;
+template <class T, std::size_t N>
+inline constexpr bool kIsSelfContained<std::array<T, N>> = kIsSelfContained<T>;
+template <class T>
+inline constexpr bool kIsSelfContained<std::optional<T>> = kIsSelfContained<T>;
+template <class... T>
+inline constexpr bool kIsSelfContained<std::variant<T...>> = (kIsSelfContained<T> && ...);
 
 template <class T>
 concept Plain = !Number<T> && std::is_trivially_copyable_v<T> &&
-                std::is_default_constructible_v<T> && !std::is_pointer_v<T>;
+                std::is_default_constructible_v<T> && kIsSelfContained<T>;
 
 inline Error wrong_size(std::size_t found, std::size_t expected) {
   return {.code = Errc::corrupt,
@@ -74,8 +109,12 @@ struct ValueCodec<std::string> {
   static Result<std::string> decode(ByteView bytes) { return std::string{text_of(bytes)}; }
 };
 
-template <value_detail::Plain T>
-struct ValueCodec<T> {
+/// The bytes of a value in memory. If you know that T holds no pointer:
+///
+///     template <> struct proa::ValueCodec<T> : proa::MemoryCodec<T> {};
+template <class T>
+  requires std::is_trivially_copyable_v<T>
+struct MemoryCodec {
   static SharedBytes encode(const T& value) {
     std::vector<std::byte> bytes(sizeof(T));
     std::memcpy(bytes.data(), &value, sizeof(T));
@@ -88,5 +127,8 @@ struct ValueCodec<T> {
     return value;
   }
 };
+
+template <value_detail::Plain T>
+struct ValueCodec<T> : MemoryCodec<T> {};
 
 }  // namespace proa

@@ -30,7 +30,9 @@ class ValueSnapshot final : public Fsm::Snapshot {
 /// Threads: the fsm lane. Call value() only from apply_one and from queries of Raft::read.
 template <class T>
 class ValueFsm : public Fsm {
-  static_assert(HasValueCodec<T>, "specialise proa::ValueCodec for this type (value_codec.hpp)");
+  static_assert(HasValueCodec<T>,
+                "ValueFsm cannot store this type: it may hold pointers or views, which a restart "
+                "makes invalid. Write a codec: specialise proa::ValueCodec (value_codec.hpp)");
 
  public:
   explicit ValueFsm(T initial = {}) : value_(std::move(initial)) {}

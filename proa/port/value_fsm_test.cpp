@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <span>
 #include <string>
+#include <string_view>
 
 namespace proa {
 
@@ -38,7 +40,44 @@ struct ValueCodec<Stock> {
   }
 };
 
+struct Reservation {
+  std::optional<int> seat = {};
+  friend bool operator==(const Reservation&, const Reservation&) = default;
+};
+
+template <>
+struct ValueCodec<Reservation> : MemoryCodec<Reservation> {};
+
 namespace {
+
+template <class T>
+struct Around {
+  int number = 0;
+  T inner[2] = {};
+};
+
+class PrivatePointer {
+ public:
+  const char* text() const { return text_; }
+
+ private:
+  const char* text_ = nullptr;
+};
+
+template <class T>
+constexpr bool kIsRefusedAtEachDepth =
+    !HasValueCodec<T> && !HasValueCodec<Around<Around<T>>> && !HasValueCodec<std::array<T, 3>> &&
+    !HasValueCodec<std::optional<T>> && !HasValueCodec<std::variant<int, T>> &&
+    !HasValueCodec<Around<std::optional<T>>>;
+
+static_assert(kIsRefusedAtEachDepth<const char*>);
+static_assert(kIsRefusedAtEachDepth<void (*)()>);
+static_assert(kIsRefusedAtEachDepth<int Around<int>::*>);
+static_assert(kIsRefusedAtEachDepth<std::string_view>);
+static_assert(kIsRefusedAtEachDepth<std::span<int>>);
+static_assert(kIsRefusedAtEachDepth<PrivatePointer>);
+static_assert(kIsRefusedAtEachDepth<std::vector<int>>);
+static_assert(HasValueCodec<Around<std::array<char, 1 << 19>>>);
 
 struct MemorySink final : SnapshotSink {
   Result<void> write(ByteView more) override {
@@ -137,6 +176,11 @@ TEST(ValueFsm, RestoresSnapshotsOfEveryKindOfValue) {
   expect_survives(std::string{"text\0with zero", 14});
   expect_survives(std::string{});
   expect_survives(Point{.x = 3, .y = -4});
+  __extension__ using Wide = __int128;
+  expect_survives((Wide{5} << 64) + 1);
+  expect_survives(std::array{1.5, -2.0});
+  expect_survives(std::optional{Point{.x = 1, .y = 2}});
+  expect_survives(Reservation{.seat = 7});
   expect_survives(Stock{.pieces = {{"apples", 3}, {"pears", -1}}});
 }
 
