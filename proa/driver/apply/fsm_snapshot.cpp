@@ -14,14 +14,11 @@ constexpr std::uint64_t kBytesPerCheck = 4096;
 /// What write_to gets. It keeps the first error.
 class WatchedSink final : public SnapshotSink {
  public:
-  WatchedSink(SnapshotSink& inner, Fn<void()> after_first_write, Fn<Result<void>()> may_go_on)
-      : inner_(inner),
-        after_first_write_(std::move(after_first_write)),
-        may_go_on_(std::move(may_go_on)) {}
+  WatchedSink(SnapshotSink& inner, Fn<Result<void>()> may_go_on)
+      : inner_(inner), may_go_on_(std::move(may_go_on)) {}
 
   Result<void> write(ByteView bytes) override {
     unless_failed("write a snapshot", [&] { return check_and_write(bytes); });
-    if (Fn<void()> call = std::exchange(after_first_write_, {})) call();
     return result_;
   }
   Result<void> close() override {
@@ -53,7 +50,6 @@ class WatchedSink final : public SnapshotSink {
   }
 
   SnapshotSink& inner_;
-  Fn<void()> after_first_write_;
   Fn<Result<void>()> may_go_on_;
   Result<void> result_;
   std::uint64_t bytes_ = 0;
@@ -64,8 +60,8 @@ class WatchedSink final : public SnapshotSink {
 }  // namespace
 
 Result<std::uint64_t> write_snapshot(Fsm::Snapshot& state, SnapshotSink& sink,
-                                     Fn<void()> after_first_write, Fn<Result<void>()> may_go_on) {
-  WatchedSink watched{sink, std::move(after_first_write), std::move(may_go_on)};
+                                     Fn<Result<void>()> may_go_on) {
+  WatchedSink watched{sink, std::move(may_go_on)};
   Result<void> written = state.write_to(watched);
   if (written) written = watched.result();
   if (!written) {

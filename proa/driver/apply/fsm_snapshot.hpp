@@ -14,7 +14,6 @@ namespace proa::driver {
 /// would otherwise be compacted without a snapshot. Asks `may_go_on` between writes, at most once
 /// for each 4 KiB; its error counts as one of the sink. Blocking.
 Result<std::uint64_t> write_snapshot(Fsm::Snapshot& state, SnapshotSink& sink,
-                                     Fn<void()> after_first_write = {},
                                      Fn<Result<void>()> may_go_on = {});
 
 }  // namespace proa::driver

@@ -44,9 +44,9 @@ struct CarelessState final : Fsm::Snapshot {
 TEST(WriteSnapshot, PassesOnACloseAndIgnoresACancelAfterIt) {
   NotingSink sink;
   CarelessState state;
-  const auto bytes = write_snapshot(state, sink, [&] { sink.calls += "first "; });
+  const auto bytes = write_snapshot(state, sink);
   EXPECT_EQ(bytes.value(), 3U);
-  EXPECT_EQ(sink.calls, "ab first c close ");
+  EXPECT_EQ(sink.calls, "ab c close ");
 }
 
 TEST(WriteSnapshot, FailsAfterAnErrorThatTheStateMachineIgnores) {
@@ -92,7 +92,7 @@ TEST(WriteSnapshot, EndsASmallSnapshotThatMayNotGoOn) {
   } state;
   NotingSink sink;
   const auto stop = []() -> Result<void> { return fail(Errc::shutdown, "it stops"); };
-  EXPECT_EQ(write_snapshot(state, sink, {}, stop).error().code, Errc::shutdown);
+  EXPECT_EQ(write_snapshot(state, sink, stop).error().code, Errc::shutdown);
 }
 
 TEST(WriteSnapshot, FailsIfTheStateMachineCancels) {

@@ -22,6 +22,8 @@ constexpr Duration kRetryPause = std::chrono::seconds{5};
 /// A store that can read no snapshot would get one after the other. So the pause after a
 /// replacement is so many times as long as the replacement took, and at least kRetryPause.
 constexpr int kPausePerReplacement = 10;
+/// A longer wait of the commands for a snapshot is logged.
+constexpr Duration kLongWriteTo = std::chrono::seconds{1};
 
 Result<OpenSnapshot> open_in(const SnapshotStore& snapshots, const std::string& id) {
   if (!id.empty()) return open_snapshot(snapshots, id);
@@ -47,27 +49,32 @@ struct SnapshotTaker::Job {
   Result<std::unique_ptr<Fsm::Snapshot>> view = std::unique_ptr<Fsm::Snapshot>{};
   SnapshotMeta meta = {};
   Result<void> written = {};
-  Fn<void()> after_first_write = {};
+  std::unique_ptr<SnapshotSink> sink = {};
   std::shared_ptr<const Guarded<Instant>> cancel_at = {};
   Instant begun = {};
+  Instant created = {};  ///< the sink
   Duration create_took = {};
   Duration persist_took = {};
 
-  /// On the snapshot lane. The snapshot is durable, or nothing of it remains.
+  /// On the snapshot lane. After an error nothing of the snapshot remains.
   Result<void> write_to(SnapshotStore& store, const Runtime& runtime) {
     const Instant start = runtime.now();
-    PROA_TRY(const std::unique_ptr<SnapshotSink> sink, store.create(meta));
-    const Instant created = runtime.now();
+    PROA_TRY(sink, store.create(meta));
+    created = runtime.now();
     create_took = created - start;
     const auto may_go_on = [&]() -> Result<void> {
       if (runtime.now() < cancel_at->copy()) return {};
       return fail(shutdown_error(Outcome::not_executed));
     };
-    PROA_TRY(meta.size, write_snapshot(**view, *sink, std::move(after_first_write), may_go_on));
+    PROA_TRY(meta.size, write_snapshot(**view, *sink, may_go_on));
     meta.id = sink->id();
-    PROA_TRY(sink->close());
-    persist_took = runtime.now() - created;
     return {};
+  }
+  /// On the snapshot lane. The snapshot is durable, or nothing of it remains.
+  void close(const Runtime& runtime) {
+    if (written) written = sink->close();
+    persist_took = runtime.now() - created;
+    sink.reset();
   }
 };
 
@@ -213,10 +220,7 @@ void SnapshotTaker::on_view(std::shared_ptr<Job> job) {
   if (!job->view) return finish(fail(std::move(job->view).error()));
   job->meta = {
       .last = point.applied, .configuration = point.configuration, .log_time = point.log_time};
-  if (!(*job->view)->is_copy()) {
-    around_.applier.pause();
-    ++pauses_;
-  }
+  if (!(*job->view)->is_copy()) around_.applier.pause();
   waits_for_log_ = std::move(job);
   write_if_durable(point);
 }
@@ -233,30 +237,34 @@ void SnapshotTaker::on_hung_log(Error why) {
   finish(fail(std::move(why)));
 }
 
-/// The view may still refer to the state of the state machine, which apply would change.
+/// Two tasks: commands may wait for the first one, and need not wait for the sync.
 void SnapshotTaker::write(std::shared_ptr<Job> job) {
-  if (!(*job->view)->is_copy()) {
-    // What a task posts to the loop arrives when the task ends, so another lane passes it on.
-    // That lane may be slow: the next snapshot may have paused the applier by then.
-    auto end_pause = lifetime_.guard([this, pause = pauses_] {
-      if (pause == pauses_) around_.applier.resume();
-    });
-    Fn<void()> resume = lane_task(parts_.runtime, [] {}, std::move(end_pause));
-    job->after_first_write = [&lane = around_.reader_lane, resume = std::move(resume)]() mutable {
-      lane.post(std::move(resume));
-    };
-  }
+  const bool is_copy = (*job->view)->is_copy();
   around_.snapshot_lane.post(lane_task(
       parts_.runtime,
       [job, snapshots = parts_.snapshots, runtime = parts_.runtime] {
         job->written = job->write_to(*snapshots, *runtime);
         job->view = std::unique_ptr<Fsm::Snapshot>{};
       },
+      lifetime_.guard([this, is_copy, since = parts_.runtime->now()] {
+        if (!is_copy) resume_commands(since);
+      })));
+  around_.snapshot_lane.post(lane_task(
+      parts_.runtime, [job, runtime = parts_.runtime] { job->close(*runtime); },
       lifetime_.guard([this, job] { on_written(*job); })));
 }
 
+void SnapshotTaker::resume_commands(Instant waiting_since) {
+  around_.applier.resume();
+  const Duration waited = parts_.runtime->now() - waiting_since;
+  if (waited < kLongWriteTo) return;
+  log(*parts_.logger, LogLevel::warn,
+      "commands waited " + to_string(std::chrono::round<std::chrono::milliseconds>(waited)) +
+          " until a snapshot was written; to avoid that, let Fsm::snapshot return a copy whose "
+          "is_copy() is true");
+}
+
 void SnapshotTaker::on_written(const Job& job) {
-  around_.applier.resume();  // write_to may have written nothing
   if (!job.written) return finish(fail(job.written.error()));
   if (std::exchange(needs_replacement_, false)) {
     const Instant now = parts_.runtime->now();

@@ -44,7 +44,7 @@ struct SnapshotTakerParts {
 /// grown by ReloadableConfig::snapshot_threshold since the last one, checked once in each
 /// snapshot_interval, or by snapshot_threshold_bytes. The state machine hands out a view of its
 /// state between two calls of Fsm::apply; the snapshot lane writes it once the log has its entries.
-/// Threads: the loop.
+/// Commands wait until then, unless the view is a copy. Threads: the loop.
 class SnapshotTaker {
  public:
   /// Callers that wait here, beside those in the inbox.
@@ -53,7 +53,6 @@ class SnapshotTaker {
   /// All of these must outlive the taker.
   struct Surroundings {
     Applier& applier;
-    LaneExecutor& reader_lane;  ///< must outlive the snapshot lane
     LaneExecutor& snapshot_lane;
     Turn& turn;
   };
@@ -97,6 +96,7 @@ class SnapshotTaker {
   void on_view(std::shared_ptr<Job> job);
   void write_if_durable(const SnapshotPoint& point);
   void write(std::shared_ptr<Job> job);
+  void resume_commands(Instant waiting_since);
   void on_written(const Job& job);
   void report(const Job& job);
   void finish(Result<SnapshotMeta> result);
@@ -124,7 +124,6 @@ class SnapshotTaker {
   bool replaces_ = false;           ///< the next snapshot may end where the newest one does
   bool needs_replacement_ = false;  ///< from replace_newest() until a snapshot is stored
   bool busy_ = false;
-  std::uint64_t pauses_ = 0;  ///< of the applier, so far
   Lifetime lifetime_;
 };
 

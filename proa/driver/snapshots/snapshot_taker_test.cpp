@@ -32,13 +32,9 @@ struct StopDuringASnapshot : PartsOfADriver {
     return snapshots->list().value().size();
   }
 
-  std::unique_ptr<LaneExecutor> reader_lane = runtime->make_lane(Lane::reader);
   SnapshotTaker taker{
       {.runtime = runtime, .fsm = fsm, .snapshots = snapshots, .logs = logs, .logger = logger},
-      {.applier = applier,
-       .reader_lane = *reader_lane,
-       .snapshot_lane = *snapshot_lane,
-       .turn = turn},
+      {.applier = applier, .snapshot_lane = *snapshot_lane, .turn = turn},
       {.snapshot_interval = 5ms, .snapshot_threshold = 1},
       [] {
         return SnapshotPoint{

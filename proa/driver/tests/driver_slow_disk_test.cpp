@@ -103,6 +103,21 @@ TEST_F(DriverBeforeItsSync, StoresASnapshotOnlyAfterItsEntries) {
   EXPECT_EQ(answered(), "snapshot3");
 }
 
+TEST_F(DriverBeforeItsSync, SaysThatCommandsWaitedLongForAViewThatIsNoCopy) {
+  logger->is_enabled = true;
+  commit();
+  run_for(kStall);
+  runtime->block_lane_until(Lane::snapshot, scheduler.now() + 1100ms);
+  take_snapshot();
+  run_for(1200ms);
+  EXPECT_EQ(std::ranges::count_if(logger->lines,
+                                  [](const std::string& line) {
+                                    return line.starts_with(
+                                        "commands waited 1.1s until a snapshot was written");
+                                  }),
+            1);
+}
+
 TEST_F(DriverBeforeItsSync, AppliesNothingWhileAViewThatIsNoCopyWaits) {
   commit();
   take_snapshot();
