@@ -16,10 +16,10 @@ struct StampingFsm final : ValueFsm<std::int64_t> {
 };
 
 struct TimeOfTheLog : SimulatedServers {
-  void found_with(std::vector<Duration> ahead, std::uint64_t trailing_logs = 0) {
+  void found_with(std::vector<Duration> ahead) {
     found({.servers = ahead.size(), .adjust = [&](testing::SimClusterOptions& options) {
              options.wire = GetParam() % 2 == 0 ? testing::Wire::bytes : testing::Wire::structs;
-             options.config.trailing_logs = trailing_logs;
+             options.config.trailing_logs = 0;
              options.make_fsm = [](std::size_t) { return std::make_shared<StampingFsm>(); };
              for (const Duration one : ahead)
                options.clocks.push_back({.wall_ahead = one});
@@ -123,6 +123,7 @@ TEST_P(TimeOfTheLog, BeginsAgainAtTheClocksAfterARestore) {
   stamp();
   ASSERT_TRUE(await(raft(leader).snapshot()));
   Result<OpenSnapshot> backup = await(raft(leader).open_snapshot());
+  cluster->invariants().restore_asked(leader);
   ASSERT_TRUE(await(raft(leader).restore(backup.value().meta, std::move(backup->state))));
   run_for(1s);
   lead_at(follower(leader));

@@ -40,11 +40,11 @@ TEST(WallClocks, MoveTheEndOfAKeyByTheirDifference) {
   EXPECT_EQ(end.latest, at(17s));
 }
 
-TEST(WallClocks, DelayTheEndOfAKeyIfTheyAreSetBack) {
+TEST(WallClocks, MayDelayTheEndOfAKeyIfTheyAreSetBack) {
   WallClocks clocks{{3s}};
   EXPECT_EQ(clocks.set(0, 0s, at(550ms)), -3s);
   const KeyEnd end = clocks.end_of_key(write(500ms, 500ms), 100ms);
-  EXPECT_EQ(end.earliest, at(3599ms));
+  EXPECT_EQ(end.earliest, at(599ms)) << "the cluster follows a step only later";
   EXPECT_EQ(end.latest, at(3600ms));
 }
 

@@ -61,7 +61,7 @@ class Servers {
   std::unique_ptr<SimClient> client;
 };
 
-TEST(ExpiringKeys, HaveTheTimeOfTheLeaderOnEveryServer) {
+TEST(ExpiringKeys, HaveTheTimeOfTheClusterOnEveryServer) {
   Servers servers{3, {0s, 1h, -1h}};
   const std::size_t leader = servers.cluster.leader().value();
   ASSERT_EQ(servers.ask(leader, {"SET", "k", "v", "PX", "10000"}), kOkReply);
@@ -108,18 +108,48 @@ TEST(ExpiringKeys, AreRemovedFromEveryServerWithoutARead) {
   EXPECT_EQ(servers.cluster.raft(0)->status().last_log.index, last) << "nothing is due";
 }
 
-TEST(ExpiringKeys, AreRemovedAlsoIfOnlyTheTimeOfTheLogHasPassedTheirDeadline) {
+TEST(ExpiringKeys, AreNotAffectedByTheWrongClockOfALeaderOrAFollower) {
+  for (const Duration wrong : {8760h, -8760h}) {
+    for (const std::size_t after_leader : {0U, 1U}) {
+      Servers servers{4, {0s, 0s, 0s}};
+      const std::size_t at = (servers.cluster.leader().value() + after_leader) % 3;
+      const std::int64_t now = servers.cluster.runtime(at)->wall_clock().unix_seconds;
+      ASSERT_EQ(servers.ask(at, {"SET", "session", "v", "EX", "86400"}), kOkReply);
+      servers.cluster.step_wall_clock(at, wrong);
+      ASSERT_EQ(servers.ask(at, {"SET", "lock", "v", "PX", "500"}), kOkReply);
+      ASSERT_EQ(servers.ask(at, {"SET", "token", "v", "EXAT", std::to_string(now + 60)}), kOkReply);
+      EXPECT_EQ(servers.ask(at, {"GET", "lock"})->text, "v");
+      ASSERT_TRUE(servers.cluster.run_for(600ms));
+      EXPECT_EQ(servers.ask(at, {"GET", "lock"})->type, ReplyType::nil);
+      EXPECT_EQ(servers.ask(at, {"GET", "session"})->text, "v");
+      EXPECT_NEAR(std::stoi(servers.ask(at, {"TTL", "token"})->text), 59, 1);
+    }
+  }
+}
+
+TEST(ExpiringKeys, LastTwiceAsLongWhileTheStoredTimeIsAheadOfAllClocks) {
   Servers servers{4, {0s, 0s, 0s}};
   const std::size_t leader = servers.cluster.leader().value();
-  for (std::size_t key = 0; key < 300; ++key)
-    ASSERT_EQ(servers.ask(leader, {"SET", "k" + std::to_string(key), "v", "EX", "600"}), kOkReply);
-  servers.cluster.step_wall_clock(leader, 1h);
-  ASSERT_EQ(servers.ask(leader, {"SET", "stays", "v"}), kOkReply);
-  servers.cluster.step_wall_clock(leader, -1h);
-  const auto& store = static_cast<const kv::Store&>(*servers.cluster.fsm(leader));
-  ASSERT_GT(store.key_count(), 1U);
-  ASSERT_TRUE(servers.cluster.run_for(1s));
-  EXPECT_EQ(store.key_count(), 1U);
+  Raft& raft = *servers.cluster.raft(leader);
+  raft.raise_time({.unix_seconds = raft.now().unix_seconds + 86400});
+  ASSERT_EQ(servers.ask(leader, {"SET", "k", "v"}), kOkReply);
+  ASSERT_EQ(servers.ask(leader, {"PEXPIRE", "k", "100000"})->text, "1");
+  std::optional<Result<OpenSnapshot>> backup;
+  raft.snapshot().then([&](const Result<SnapshotMeta>&) {
+    raft.open_snapshot().then([&](Result<OpenSnapshot> opened) { backup = std::move(opened); });
+  });
+  ASSERT_TRUE(servers.cluster.run_for(500ms));
+  // The entries begin again at the clocks, and the store keeps its time.
+  servers.cluster.invariants().restore_asked(leader);
+  raft.restore(backup.value().value().meta, std::move((*backup)->state))
+      .then([](const Result<void>& restored) { EXPECT_TRUE(restored); });
+  ASSERT_TRUE(servers.cluster.run_for(500ms));
+
+  ASSERT_EQ(servers.ask(leader, {"SET", "lock", "v", "PX", "500"}), kOkReply);
+  ASSERT_TRUE(servers.cluster.run_for(900ms));
+  EXPECT_EQ(servers.ask(leader, {"GET", "lock"})->text, "v");
+  ASSERT_TRUE(servers.cluster.run_for(200ms));
+  EXPECT_EQ(servers.ask(leader, {"GET", "lock"})->type, ReplyType::nil);
 }
 
 TEST(ExpiringKeys, AreRemovedAsFastAsLargeTransactionsAddThem) {

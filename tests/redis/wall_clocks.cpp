@@ -29,7 +29,12 @@ Duration WallClocks::set(std::size_t server, Duration ahead, Instant at) {
 
 void WallClocks::begin_period(Instant at) {
   const auto [slowest, fastest] = std::ranges::minmax(ahead_);
-  periods_.push_back({.begin = at, .slowest = slowest, .fastest = fastest});
+  Period period{.begin = at, .slowest = slowest, .fastest = fastest};
+  if (!periods_.empty()) {  // the cluster may go on from where its clocks were before a step
+    period.slowest = std::min(slowest, periods_.back().slowest);
+    period.fastest = std::max(fastest, periods_.back().fastest);
+  }
+  periods_.push_back(period);
 }
 
 // The time of the log is the highest time that any leader gave to an entry. So a write has at least

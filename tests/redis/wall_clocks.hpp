@@ -33,7 +33,7 @@ class WallClocks {
   struct Period {
     Instant begin = {};
     Instant end = Instant::never();
-    Duration slowest = {};  ///< of all servers, ahead of simulated time
+    Duration slowest = {};  ///< of all servers so far, ahead of simulated time
     Duration fastest = {};
   };
   void begin_period(Instant at);
