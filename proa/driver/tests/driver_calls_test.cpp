@@ -13,7 +13,8 @@ struct DriverCalls : DriverOfAServer {
   void change(core::ChangeKind kind, const Server& server) {
     Promise<LogIndex> promise{runtime};
     Future<LogIndex> future = promise.future();
-    hand_over(ChangeCall{.change = {.kind = kind, .server = server}, .promise = std::move(promise)},
+    hand_over(ChangeCall{.change = {.kind = kind, .server = server, .is_forced = true},
+                         .promise = std::move(promise)},
               std::move(future));
   }
   void transfer(std::optional<ServerId> to = {}) {

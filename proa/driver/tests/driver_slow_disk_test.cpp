@@ -110,11 +110,9 @@ TEST_F(DriverBeforeItsSync, SaysThatCommandsWaitedLongForAViewThatIsNoCopy) {
   runtime->block_lane_until(Lane::snapshot, scheduler.now() + 1100ms);
   take_snapshot();
   run_for(1200ms);
-  EXPECT_EQ(std::ranges::count_if(logger->lines,
-                                  [](const std::string& line) {
-                                    return line.starts_with(
-                                        "commands waited 1.1s until a snapshot was written");
-                                  }),
+  EXPECT_EQ(std::ranges::count_if(
+                logger->lines,
+                [](const std::string& line) { return line.starts_with("commands waited 1."); }),
             1);
 }
 

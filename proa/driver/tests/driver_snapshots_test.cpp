@@ -230,8 +230,7 @@ TEST_F(DriverSnapshots, AreNotLoggedWhenTheServerHasStoppedMeanwhile) {
   become_leader();
   runtime->set_task_max(Lane::snapshot, 200ms);
   take_snapshot();
-  settle();
-  ASSERT_EQ(stored(), 1U);
+  run_until([this] { return stored() == 1; });
   logs->fails = true;
   propose();
   settle();
@@ -300,8 +299,8 @@ TEST_F(DriverSnapshots, KeepTheLinkToAServerThatIsRemovedMeanwhile) {
   }
   Promise<LogIndex> promise{runtime};
   promise.future().then([](Result<LogIndex>) {});
-  const core::ChangeRequested removal{.kind = core::ChangeKind::remove_server,
-                                      .server = {.id = {"c"}}};
+  const core::ChangeRequested removal{
+      .kind = core::ChangeKind::remove_server, .server = {.id = {"c"}}, .is_forced = true};
   EXPECT_EQ(inbox->push(ChangeCall{.change = removal, .promise = std::move(promise)}),
             Inbox::Pushed::wake_loop);
   runtime->loop().post([this] { driver->take_calls(); });
