@@ -5,6 +5,14 @@
 #include "server/process/version.hpp"
 
 namespace proa::server {
+namespace {
+
+Access access_of(const Settings& settings) {
+  if (!settings.password.empty()) return Access::with_password(settings.password);
+  return settings.trust_network ? Access{} : Access::only_this_machine();
+}
+
+}  // namespace
 
 RedisServerOptions redis_options(const Settings& settings, std::size_t clients_max,
                                  std::shared_ptr<Logger> logger) {
@@ -12,7 +20,8 @@ RedisServerOptions redis_options(const Settings& settings, std::size_t clients_m
           .version = kVersion,
           .logger = std::move(logger),
           .memory_max = settings.memory_limit.value_or(0),
-          .idle_max = settings.client_idle};
+          .idle_max = settings.client_idle,
+          .access = access_of(settings)};
 }
 
 }  // namespace proa::server

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "server/redis/command_facts.hpp"
-#include "server/redis/error_text.hpp"
 #include "server/redis/local_commands.hpp"
 #include "server/redis/query_in_log.hpp"
 #include "server/replica/fail_all.hpp"
@@ -17,6 +16,8 @@ namespace {
 constexpr std::size_t kReceiveChunkBytes = std::size_t{16} << 10;
 /// Of a batch with several reads. A follower sends it to the leader in one call.
 constexpr std::size_t kReadBatchBytesMax = std::size_t{1} << 20;
+/// A client without the password gets no more memory for the replies that it does not read.
+constexpr std::size_t kUnsentBytesBeforeLoginMax = 1024;
 constexpr const char* kOutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
 /// A web page can make a browser send an HTTP request here, whose body would be read as commands.
@@ -45,8 +46,6 @@ ClientConnection::ClientConnection(Session session, std::unique_ptr<Stream> stre
 std::size_t ClientConnection::unanswered() const {
   return std::ranges::fold_left(in_flight_, std::size_t{0}, std::plus{});
 }
-
-// ---- Requests ----
 
 void ClientConnection::await_bytes() {
   stream_.await_bytes<&ClientConnection::on_readable>(weak_from_this());
@@ -100,9 +99,11 @@ void ClientConnection::handle_requests() {
 
 bool ClientConnection::has_room() const {
   const RedisServerOptions& options = session_.server->options;
+  const std::size_t unsent_max =
+      session_.needs_login ? kUnsentBytesBeforeLoginMax : options.unsent_bytes_max;
   return !is_finishing_ && replies_.size() < options.commands_in_flight_max &&
          replies_.request_bytes() + replies_.padding_bytes() < options.bytes_in_flight_max &&
-         outbox_.counted_bytes() + replies_.reply_bytes() < options.unsent_bytes_max;
+         outbox_.counted_bytes() + replies_.reply_bytes() < unsent_max;
 }
 
 bool ClientConnection::may_need_log(const CommandSpec& command) const {
@@ -153,6 +154,7 @@ bool ClientConnection::wait_is_over() const {
 bool ClientConnection::handle_next_request() {
   if (!has_room()) return wait_for(Wait::room);
   if (!request_) {
+    parser_.set_before_login(session_.needs_login);
     auto request = parser_.next(received_.unread());
     if (!request) {
       refuse_malformed(request.error());
@@ -220,6 +222,8 @@ bool ClientConnection::handle(const resp::Request& request) {
 
 /// Why the command must not run now. Empty: it may.
 std::string ClientConnection::refusal_of(const CommandSpec& command) const {
+  if (session_.needs_login && !has_flag(command.name, "no_auth"))
+    return "NOAUTH Authentication required.";
   ServerContext& server = *session_.server;
   const auto* const control = std::get_if<TransactionControl>(&command.run);
   const bool is_queued = session_.transaction && control == nullptr && !ends_transaction(command);
@@ -239,9 +243,8 @@ std::string ClientConnection::refusal_of(const CommandSpec& command) const {
 }
 
 void ClientConnection::refuse_command(const std::string& error, const CommandSpec* command) {
-  if (!session_.transaction) return reply_error(error);
   if (command == nullptr || command->name != "exec") {
-    session_.transaction->has_error = true;
+    if (session_.transaction) session_.transaction->has_error = true;
     return reply_error(error);
   }
   end_transaction();
@@ -351,136 +354,6 @@ void ClientConnection::submit_batches() {
   if (reads_.empty() || has_reads) return;
   std::vector<Read> batch = std::exchange(reads_, {});
   refusal ? fail_all(batch, *refusal) : replica.read(std::move(batch));
-}
-
-// ---- Replies ----
-
-ExpectedReply ClientConnection::expected_reply() const {
-  return {.protocol = session_.protocol,
-          .request_bytes = request_ ? request_->bytes : 0,
-          .is_silent = session_.is_silent()};
-}
-
-ReplyDone ClientConnection::await_reply(Route route, ExpectedReply expected) {
-  ++in_flight(route);
-  expected.route = route;
-  const std::uint64_t number = replies_.add(std::move(expected));
-  return [weak = weak_from_this(), number](Result<kv::Reply> reply) {
-    if (const auto self = weak.lock()) self->on_reply(number, std::move(reply));
-  };
-}
-
-void ClientConnection::reply_error(std::string_view text) {
-  std::string encoded;
-  resp::ReplyWriter{session_.protocol, encoded}.error(text);
-  ++session_.server->counters.error_replies;
-  reply_encoded(std::move(encoded));
-}
-
-void ClientConnection::reply_encoded(std::string text) {
-  ExpectedReply expected = expected_reply();
-  if (replies_.empty()) {
-    if (!expected.is_silent) outbox_.add(text);
-    return;
-  }
-  expected.request_bytes = text.size();  // so that has_room() counts it
-  expected.reply = std::move(text);
-  replies_.add(std::move(expected));
-}
-
-void ClientConnection::on_reply(std::uint64_t number, Result<kv::Reply> reply) {
-  if (!stream_.is_open()) return;
-  ExpectedReply& expected = replies_.at(number);
-  const Route route = expected.route;
-  PROA_ASSERT(in_flight(route) > 0);
-  --in_flight(route);
-  if (route == Route::write || route == Route::logged_read) end_write(expected, reply);
-  if (!reply) note_failure(number, reply.error());
-  kv::Reply answer =
-      reply ? std::move(*reply)
-            : kv::Reply{kv::Refusal{route == Route::write ? error_text_of_write(reply.error())
-                                                          : error_text_of_read(reply.error())}};
-  if (route == Route::logged_read) answer = reply_to_query(std::move(answer));
-  if (std::holds_alternative<kv::Refusal>(answer)) ++session_.server->counters.error_replies;
-  const std::size_t bytes = kv::encoded_bytes(answer);
-  if (bytes >= kLongReplyBytes) had_long_reply_ = true;
-  if (!expected.shares_values) replies_.count(expected, bytes);
-  if (expected.transaction != nullptr) {
-    reply_to_transaction(number, std::move(answer), true);
-  } else {
-    expected.reply = std::move(answer);
-  }
-  flush_later();
-}
-
-// At the end of a turn, so that all replies until then leave in one write.
-void ClientConnection::flush_later() {
-  if (std::exchange(flush_is_scheduled_, true)) return;
-  session_.server->flushes->add([weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (self == nullptr) return;
-    self->flush_is_scheduled_ = false;
-    self->flush();
-  });
-}
-
-void ClientConnection::flush() {
-  if (!stream_.is_open()) return;
-  if (first_has_failed_ || no_leader_ != nullptr) follow_failures();
-  outbox_.exempt_short_replies(may_store_short_replies());
-  const std::size_t unsent_max = session_.server->options.unsent_bytes_max;
-  do {
-    if (client_is_gone_) replies_.drop_known();
-    replies_.move_to(outbox_, std::min(unsent_max, kLongReplyBytes));
-    if (!may_send()) break;
-    replies_.move_to(outbox_, unsent_max);
-    if (stream_.awaits_room() || replies_.holds_back(outbox_)) break;
-    write_replies();
-    if (!outbox_.empty()) stream_.await_room<&ClientConnection::flush>(weak_from_this());
-  } while (outbox_.empty() && replies_.is_next_known());
-  // Thousands of clients may be idle. Open commands share the buffer; each would keep a new one.
-  if (replies_.empty() && !session_.transaction) received_.shrink();
-  count_memory();
-  if (!input_ended_) is_finishing_ ? await_bytes() : store_requests_if_unread();
-  if (is_done()) {
-    if (input_ended_) return end();
-    if (!std::exchange(awaits_delivery_, true)) end_once_delivered(session_.server->runtime->now());
-    return;
-  }
-  wait_is_over() ? handle_requests() : submit_batches();
-}
-
-void ClientConnection::write_replies() {
-  if (outbox_.empty()) return;
-  if (!client_is_gone_) {
-    const std::size_t before = outbox_.bytes();
-    const auto written = outbox_.write_to(*stream_);
-    if (outbox_.bytes() < before) {
-      session_.active_at = session_.server->runtime->now();
-      if (before >= kLongReplyBytes || !outbox_.empty()) {
-        undelivered_bytes_ = stream_->unacknowledged_bytes();
-      } else if (undelivered_bytes_ > 0) {
-        undelivered_bytes_ += before;  // at most; asking would cost each reply a system call
-      }
-    }
-    if (written) return;
-    log_end(written.error());
-    client_is_gone_ = true;
-  }
-  outbox_ = {};
-}
-
-std::size_t ClientConnection::memory() const {
-  const std::size_t queued = session_.transaction ? session_.transaction->bytes : 0;
-  const std::size_t parsed = request_ ? request_->bytes : 0;
-  return received_.unread_bytes() + parsed + queued + session_.watched_bytes + request_bytes() +
-         replies_.reply_bytes() + outbox_.bytes();
-}
-
-void ClientConnection::count_memory() {
-  std::uint64_t& all = session_.server->client_bytes;
-  all -= std::exchange(counted_bytes_, memory());
-  all += counted_bytes_;
 }
 
 }  // namespace proa::server

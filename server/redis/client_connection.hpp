@@ -125,6 +125,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void on_watched(const std::shared_ptr<Watching>& watching, std::size_t position,
                   Result<kv::Reply> reply);
 
+  // In client_replies.cpp.
   void reply_error(std::string_view text);
   void reply_encoded(std::string text);
   ExpectedReply expected_reply() const;

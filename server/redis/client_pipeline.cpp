@@ -20,6 +20,7 @@ bool ClientConnection::replies_await_room() const {
 /// The commands of these replies may need memory. They must leave what may_store_requests() asks
 /// for, which is twice its limit, and a margin for the commands under way.
 bool ClientConnection::may_store_short_replies() const {
+  if (session_.needs_login) return false;
   if (!stream_.awaits_room() && outbox_.short_bytes() == 0) return false;
   const ServerContext& server = *session_.server;
   const std::size_t limit = server.options.bytes_in_flight_max;
@@ -38,7 +39,7 @@ bool ClientConnection::may_store_requests() const {
 }
 
 void ClientConnection::store_requests_if_unread() {
-  if (!stream_.awaits_room() || !replies_await_room()) return;
+  if (!stream_.awaits_room() || !replies_await_room() || session_.needs_login) return;
   may_store_requests() ? await_bytes() : watch_silence();
 }
 

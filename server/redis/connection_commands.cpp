@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "kv/integer.hpp"
 #include "server/redis/client_name.hpp"
@@ -37,47 +39,55 @@ void answer_hello(Session& session) {
   out.array(0);
 }
 
-/// As in a Redis without passwords, the user `default` may log in with any password.
-std::optional<std::string> login_error(ByteView user) {
-  if (text_of(user) == "default") return std::nullopt;
-  return "WRONGPASS invalid username-password pair or user is disabled.";
+/// False: it replied an error. A client that has logged in before stays so.
+bool log_in(Session& session, std::string_view user, ByteView password) {
+  if (!session.server->options.access.accepts(user, text_of(password))) {
+    session.writer().error("WRONGPASS invalid username-password pair or user is disabled.");
+    return false;
+  }
+  session.needs_login = false;
+  return true;
 }
 
-/// Applies the option of HELLO at `at` and moves `at` to the next one. False: it replied an error.
-bool take_hello_option(Session& session, Arguments arguments, std::size_t& at) {
-  const std::size_t left = arguments.size() - at;
-  if (same_word(arguments[at], "AUTH") && left >= 3) {
-    if (const auto why = login_error(arguments[at + 1])) {
-      session.writer().error(*why);
-      return false;
+struct HelloOptions {
+  Arguments login = {};  ///< user and password
+  const SharedBytes* name = nullptr;
+};
+
+/// Nothing: it replied an error.
+std::optional<HelloOptions> hello_options(Session& session, Arguments arguments) {
+  HelloOptions options;
+  for (std::size_t at = 2; at < arguments.size();) {
+    const std::size_t left = arguments.size() - at;
+    if (same_word(arguments[at], "AUTH") && left >= 3) {
+      options.login = arguments.subspan(at + 1, 2);
+      at += 3;
+    } else if (same_word(arguments[at], "SETNAME") && left >= 2) {
+      options.name = &arguments[at + 1];
+      if (const auto why = client_name_error(*options.name)) {
+        session.writer().error(*why);
+        return std::nullopt;
+      }
+      at += 2;
+    } else {
+      session.writer().error("ERR Syntax error in HELLO option '" + shown(arguments[at]) + "'");
+      return std::nullopt;
     }
-    at += 3;
-    return true;
   }
-  if (same_word(arguments[at], "SETNAME") && left >= 2) {
-    if (const auto why = client_name_error(arguments[at + 1])) {
-      session.writer().error(*why);
-      return false;
-    }
-    session.name = text_of(arguments[at + 1]);
-    at += 2;
-    return true;
-  }
-  session.writer().error("ERR Syntax error in HELLO option '" + shown(arguments[at]) + "'");
-  return false;
+  return options;
 }
 
 }  // namespace
 
 void run_auth(Session& session, Arguments arguments) {
   if (arguments.size() > 3) return session.writer().error(kSyntaxError);
-  if (arguments.size() == 2) {
+  if (arguments.size() == 2 && !session.server->options.access.needs_password()) {
     return session.writer().error(
         "ERR AUTH <password> called without any password configured for the default user. Are you "
         "sure your configuration is correct?");
   }
-  if (const auto why = login_error(arguments[1])) return session.writer().error(*why);
-  session.writer().simple("OK");
+  const std::string_view user = arguments.size() == 3 ? text_of(arguments[1]) : "default";
+  if (log_in(session, user, arguments.back())) session.writer().simple("OK");
 }
 
 void run_echo(Session& session, Arguments arguments) {
@@ -97,6 +107,7 @@ void run_quit(Session& session, Arguments) {
 
 void run_reset(Session& session, Arguments) {
   session.protocol = resp::Protocol::resp2;
+  session.needs_login = session.server->options.access.needs_password();
   session.name.clear();
   session.transaction.reset();
   session.forget_watched();
@@ -123,9 +134,17 @@ void run_hello(Session& session, Arguments arguments) {
     }
     wanted = static_cast<resp::Protocol>(*version);
   }
-  for (std::size_t at = 2; at < arguments.size();) {
-    if (!take_hello_option(session, arguments, at)) return;
+  const std::optional<HelloOptions> options = hello_options(session, arguments);
+  if (!options) return;
+  const Arguments login = options->login;
+  if (!login.empty() && !log_in(session, text_of(login[0]), login[1])) return;
+  if (session.needs_login) {
+    return session.writer().error(
+        "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
+        "<proto> AUTH <user> <pass> option can be used to authenticate the client and select the "
+        "RESP protocol version at the same time");
   }
+  if (options->name != nullptr) session.name = text_of(*options->name);
   session.protocol = wanted;
   answer_hello(session);
 }

@@ -62,14 +62,22 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     const std::uint64_t id = ++last_id_;
     std::string remote = stream->remote();
     const Instant now = context_->runtime->now();
+    const Access& access = context_->options.access;
     auto connection =
         std::make_shared<ClientConnection>(Session{.server = context_,
                                                    .id = id,
                                                    .remote = std::move(remote),
                                                    .began_at = now,
-                                                   .active_at = now},
+                                                   .active_at = now,
+                                                   .needs_login = access.needs_password()},
                                            std::move(stream), [this, id] { on_closed(id); });
     context_->clients.emplace(id, connection);
+    const std::string& address = connection->session().remote;
+    if (const std::string_view why = access.refusal_of(address); !why.empty()) {
+      if (!std::exchange(has_denied_, true))
+        context_->log(LogLevel::warn, "client " + address + " is refused: " + std::string{why});
+      return connection->refuse(why);
+    }
     if (context_->clients.size() > context_->options.clients_max) {
       return connection->refuse("ERR max number of clients reached");
     }
@@ -122,6 +130,7 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
   std::uint64_t last_id_ = 0;
   TimerId idle_timer_ = {};
   bool stopping_ = false;
+  bool has_denied_ = false;  ///< only the first such client is logged
   Fn<void()> stopped_ = {};
 };
 

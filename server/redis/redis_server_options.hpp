@@ -7,6 +7,7 @@
 
 #include "proa/base/logger.hpp"
 #include "proa/base/time.hpp"
+#include "server/redis/access.hpp"
 #include "server/redis/request_parser.hpp"
 
 namespace proa::server {
@@ -34,6 +35,7 @@ struct RedisServerOptions {
   Duration long_work_max = std::chrono::milliseconds{5};  ///< see LongWork and OpenWrites
   /// With fewer unanswered writes of all clients, each has an entry of its own; see CombinedWrites.
   std::size_t open_writes_to_combine = 64;
+  Access access = {};
 };
 
 }  // namespace proa::server

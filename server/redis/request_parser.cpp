@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::size_t kEndBytes = 2;            // of \r\n after an argument
 constexpr std::size_t kKeptArgumentsMax = 256;  // room for them stays between two requests
+constexpr std::int64_t kArgumentsBeforeLoginMax = 10;
+constexpr std::int64_t kArgumentBytesBeforeLoginMax = 16384;
 
 Failure malformed(std::string what) {
   return refused(Errc::protocol_error, "Protocol error: " + std::move(what));
@@ -78,6 +80,8 @@ Result<bool> RequestParser::read_count(ByteView unread) {
   const auto count = number_in(*text);
   const auto max = static_cast<std::int64_t>(limits_.arguments);
   if (!count || *count > max) return malformed("invalid multibulk length");
+  if (is_before_login_ && *count > kArgumentsBeforeLoginMax)
+    return malformed("unauthenticated multibulk length");
   count_ = static_cast<std::size_t>(std::max<std::int64_t>(*count, 0));
   return true;
 }
@@ -94,6 +98,8 @@ Result<bool> RequestParser::read_argument_length(ByteView unread) {
   const auto bytes = number_in(*text);
   const auto max = static_cast<std::int64_t>(limits_.skipped_bytes - skipped_bytes_);
   if (!bytes || *bytes < 0 || *bytes > max) return malformed("invalid bulk length");
+  if (is_before_login_ && *bytes > kArgumentBytesBeforeLoginMax)
+    return malformed("unauthenticated bulk length");
   argument_bytes_ = static_cast<std::size_t>(*bytes);
   return true;
 }

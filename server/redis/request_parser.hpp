@@ -42,6 +42,8 @@ class RequestParser {
   Result<std::optional<Request>> next(const SharedBytes& unread);
   /// The last result was a piece of a request that is too large; more pieces follow.
   bool is_skipping() const { return !refusal_.empty(); }
+  /// While set, Redis's small limits hold for a client that has not logged in.
+  void set_before_login(bool is_before) { is_before_login_ = is_before; }
 
  private:
   using Outcome = Result<std::optional<Request>>;
@@ -63,6 +65,7 @@ class RequestParser {
   void reset();
 
   RequestLimits limits_;
+  bool is_before_login_ = false;
   std::size_t at_ = 0;       ///< everything before it is parsed
   std::size_t scanned_ = 0;  ///< there is no end of line between at_ and this
   std::optional<std::size_t> count_ = {};

@@ -125,7 +125,8 @@ struct Session {
   std::uint64_t id = 0;
   std::string remote = {};
   Instant began_at = {};
-  Instant active_at = {};  ///< when bytes were last received or sent
+  Instant active_at = {};    ///< when bytes were last received or sent
+  bool needs_login = false;  ///< by AUTH or HELLO
   resp::Protocol protocol = resp::Protocol::resp2;
   std::string name = {};
   std::string library_name = {};
