@@ -6,6 +6,7 @@
 #include "kv/detail/command_format.hpp"
 #include "kv/detail/command_runner.hpp"
 #include "kv/detail/snapshot_format.hpp"
+#include "kv/detail/table_digest.hpp"
 #include "kv/detail/table_reader.hpp"
 #include "kv/limits.hpp"
 
@@ -131,6 +132,15 @@ Result<std::unique_ptr<Fsm::Snapshot>> Store::snapshot() {
     if (state.failure) return fail(*state.failure);
     return std::unique_ptr<Snapshot>{
         std::make_unique<ImageSnapshot>(state.table.image(), state.time)};
+  });
+}
+
+Fsm::DigestTask Store::digest() {
+  return state_.with([](State& state) -> DigestTask {
+    if (state.failure) return {};
+    return [image = state.table.image(), time = state.log_time()]() -> Result<std::uint64_t> {
+      return digest_of(*image, time);
+    };
   });
 }
 

@@ -84,6 +84,7 @@ class Store final : public Fsm {
   Result<std::int64_t> restore_at(ByteSource& source, UnixTime time_max);
   /// Each block of a snapshot has a checksum, and only a complete table replaces the old one.
   bool restore_detects_damage() const override { return true; }
+  DigestTask digest() override;
 
   /// Reads the applied state. The caller must make sure that it is new enough.
   Reply answer(const Query& query) const;

@@ -139,6 +139,10 @@ inline constexpr MetricInfo kLogWritten{"proa.log.written_bytes_total", counter,
 inline constexpr MetricInfo kLogBytes{"proa.log.bytes", gauge, "Size of the log on disk"};
 inline constexpr MetricInfo kLogFull{"proa.log.full", gauge,
                                      "1: the disk is so full that a leader refuses commands"};
+inline constexpr MetricInfo kRepairs{
+    "proa.repairs", gauge, "1 while this server gets lost entries or its state from the leader"};
+inline constexpr MetricInfo kDiverged{
+    "proa.diverged", gauge, "1 while the state of this server differs from that of the majority"};
 inline constexpr MetricInfo kSnapshotBytes{"proa.snapshot.bytes", gauge,
                                            "Size of the state in the newest snapshot"};
 inline constexpr MetricInfo kSnapshotFailures{"proa.snapshot.failures_total", counter,
@@ -201,6 +205,8 @@ inline constexpr std::array kMetrics{
     metric::kLogWritten,
     metric::kLogBytes,
     metric::kLogFull,
+    metric::kRepairs,
+    metric::kDiverged,
     metric::kSnapshotBytes,
     metric::kSnapshotFailures,
     metric::kLeads,

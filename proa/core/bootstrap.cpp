@@ -4,8 +4,8 @@ namespace proa::core {
 
 /// As has_existing_state, for a running server. One that a leader has found belongs to its cluster.
 bool Consensus::has_state() const {
-  return Term{1} < term() || hard_state_.vote || leader_ || repairing() || !latest().empty() ||
-         last_index() != LogIndex{};
+  return Term{1} < term() || hard_state_.vote || leader_ || repair() != Repair::none ||
+         !latest().empty() || last_index() != LogIndex{};
 }
 
 /// As liveBootstrap of hashicorp/raft.

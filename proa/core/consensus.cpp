@@ -82,7 +82,7 @@ bool Consensus::applies_before_sync() const {
 /// None before the cluster's identity is durable: a snapshot could remove the entry with it.
 std::optional<IndexRange> Consensus::take_committed() {
   if (!pending_writes_.has_persisted(cluster_saved_by_)) return std::nullopt;
-  if (installing_ || options_.level < needed_level()) return std::nullopt;
+  if (installing_ || lacks_state(repair()) || options_.level < needed_level()) return std::nullopt;
   IndexRange range{.first = next(sent_to_fsm_), .last = commit_index_};
   if (!applies_before_sync()) range.last = std::min(range.last, durable_index());
   if (range.empty()) return std::nullopt;
@@ -122,6 +122,8 @@ void Consensus::refresh(View& view) const {
   view.cluster = hard_state_.cluster;
   view.catch_up_to = hard_state_.catch_up_to;
   view.needed_level = needed_level();
+  view.repair = repair();
+  view.digest = digests_.own();
   view.bootstrap_obstacle = bootstrap_obstacle();
   const Leader* leader = leading();
   view.peers.resize(leader != nullptr ? leader->peers.size() : 0);
@@ -154,6 +156,7 @@ void Consensus::on(Instant now, const DeadlineReached&) {
   if (Leader* leader = leading()) {
     check_peer_timers(now, *leader);
     check_transfer(now, *leader);
+    compare_digests(*leader);
     check_quorum(now, *leader);
     if (leading() != nullptr) check_stalls(now, *leader);
     if (leading() != nullptr) end_overdue_promotions(now, *leader);

@@ -8,6 +8,7 @@
 #include "proa/base/random.hpp"
 #include "proa/base/result.hpp"
 #include "proa/core/configurations.hpp"
+#include "proa/core/digests.hpp"
 #include "proa/core/effects.hpp"
 #include "proa/core/held_messages.hpp"
 #include "proa/core/input.hpp"
@@ -50,6 +51,7 @@ class Consensus {
   bool leads() const { return leading() != nullptr; }
   bool transfers() const { return leads() && leading()->transfer; }
   ClusterId cluster() const { return hard_state_.cluster; }  ///< 0: not known yet
+  Repair repair() const;
   LogIndex commit_index() const { return commit_index_; }
   LogIndex durable_index() const {
     return std::max(pending_writes_.durable_index(), snapshot_.index);
@@ -83,7 +85,6 @@ class Consensus {
   const ServerId& self() const { return options_.self.id; }
   bool has_vote(const ServerId& id) const { return latest().has_vote(id); }
   bool is_newer(Term other) const { return term() < other && other < kTermMax; }
-  bool repairing() const { return hard_state_.repair_floor.has_value(); }
   bool is_follower() const { return std::holds_alternative<Follower>(role_); }
   Leader* leading() { return std::get_if<Leader>(&role_); }
   const Leader* leading() const { return std::get_if<Leader>(&role_); }
@@ -110,8 +111,24 @@ class Consensus {
 
   // startup.cpp
   void load(const StoredState& stored);
-  void end_repair_if_complete();
   void end_catch_up_if_complete();
+
+  // repair.cpp: after damage
+  void on(Instant now, const EntriesDamaged& damaged);
+  void begin_repair(const LogSummary& log);
+  void end_repair_if_complete();
+  Doubt doubt_about(LogPosition last_log) const;
+  void stop_serving(Instant now);
+  LogIndex state_needed() const;
+  void end_state_repair(LogIndex installed);
+  void serve_state(const Leader& leader, Progress& peer);
+
+  // digests.cpp: servers compare their states
+  void on(Instant now, const DigestRequested& requested);
+  void on(Instant now, const Digested& digested);
+  void on(Instant now, const DigestAgreed& agreed);
+  void stop_if_diverged(Instant now);
+  void compare_digests(Leader& leader);
 
   // election.cpp: campaigns, up to becoming leader
   void on(Instant now, const Replied<RequestVoteReply>& replied);
@@ -142,6 +159,7 @@ class Consensus {
   void on(Instant now, const Received<RequestVoteRequest>& received);
   void on(Instant now, const Received<RequestPreVoteRequest>& received);
   bool is_unknown_candidate(const Sender& candidate, LogPosition last_log) const;
+  std::optional<Doubt> judge_log(LogPosition last_log, bool counts_doubts) const;
   bool hears_another_leader(Instant now, const Sender& candidate) const;
   bool has_no_vote(const Sender& candidate, LogPosition last_log) const;
   bool has_older_log_than(LogPosition last_log) const { return last_position() < last_log; }
@@ -201,6 +219,9 @@ class Consensus {
 
   // commit.cpp: proposals and their commit
   void on(Instant now, const Proposed& proposed);
+  bool may_append_own(const Leader& leader) const {
+    return !leader.transfer && !leader.restoring && has_vote(self());
+  }
   void append_own(OwnEntries entries);
   void advance_commit(Instant now);
   void check_quorum(Instant now, Leader& leader);
@@ -334,6 +355,10 @@ class Consensus {
 
   std::optional<ClusterAt> cluster_entry_ = {};  ///< names the cluster; not committed yet
   WriteId cluster_saved_by_ = {};                ///< the write with the cluster's identity
+
+  Digests digests_;
+  bool cannot_read_log_ = false;  ///< see Repair::state
+  LogIndex unusable_up_to_ = {};  ///< a snapshot is to replace the log up to here
 
   PendingWrites pending_writes_;
   RunningWrite running_write_;

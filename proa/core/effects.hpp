@@ -20,6 +20,8 @@ struct OwnEntries {
   ProposalId first_proposal = {};  ///< 0 for a no-op: no caller waits
   std::shared_ptr<const Configuration> configuration = {};
   ClusterId cluster = {};  ///< set in the no-op that names the cluster
+  std::optional<StateDigest> digest =
+      {};  ///< set in a no-op about digests; see wire::encode_digest
   friend bool operator==(const OwnEntries&, const OwnEntries&) = default;
 };
 
@@ -120,7 +122,8 @@ struct Incident {
     malformed_request,    ///< refused: its parts contradict each other
     commit_contradicted,  ///< refused: a leader sent other entries for committed indexes
     wrong_address,  ///< refused: the sender means another server, or belongs to another cluster
-    stalled         ///< this leader's disk, state machine or replication hangs
+    stalled,        ///< this leader's disk, state machine or replication hangs
+    digests_differ  ///< no majority has the same digest
   };
   Kind kind = {};
   PeerId peer = {};

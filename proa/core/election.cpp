@@ -13,7 +13,7 @@ namespace proa::core {
 bool Consensus::may_campaign() const {
   const bool is_needed =
       has_vote(self()) || configurations_.committed().configuration.has_vote(self());
-  return is_needed && !repairing() && !installing_ && cluster_commit_ <= last_index() &&
+  return is_needed && repair() < Repair::log && !installing_ && cluster_commit_ <= last_index() &&
          next(term()) < kTermMax;
 }
 
@@ -48,8 +48,10 @@ void Consensus::request_pre_votes(Instant now) {
   for (const Server& server : latest().servers) {
     if (server.suffrage != Suffrage::voter || server.id == self()) continue;
     send(server.id,
-         RequestPreVoteRequest{
-             .term = candidate.term, .candidate = options_.self, .last_log = last_position()},
+         RequestPreVoteRequest{.term = candidate.term,
+                               .candidate = options_.self,
+                               .last_log = last_position(),
+                               .counts_doubts = true},
          what);
   }
   if (has_won(candidate)) request_votes(now, false);
@@ -69,7 +71,8 @@ void Consensus::request_votes(Instant now, bool leadership_transfer) {
                         .message = RequestVoteRequest{.term = term(),
                                                       .candidate = options_.self,
                                                       .last_log = last_position(),
-                                                      .leadership_transfer = leadership_transfer},
+                                                      .leadership_transfer = leadership_transfer,
+                                                      .counts_doubts = true},
                         .what = {.term = term(), .kind = SentKind::vote}};
     held_messages_.hold(pending_writes_.newest_hard_state(), std::move(request));
   }
@@ -77,15 +80,24 @@ void Consensus::request_votes(Instant now, bool leadership_transfer) {
 
 /// A candidate wins with the votes of a majority (paper §5.2). Its own vote counts once it is
 /// durable.
+///
+/// After a power cut all servers may have a doubt. So a candidate also wins if all voters are for
+/// it: each committed entry is on a majority, of which damage to a minority leaves at least one.
 bool Consensus::has_won(const Candidate& candidate) const {
   if (candidate.pre_vote ? !may_begin_cluster(candidate)
                          : !pending_writes_.has_persisted(candidate.own_vote)) {
     return false;
   }
-  const auto granted = std::count_if(candidate.granted_by.begin(), candidate.granted_by.end(),
-                                     [&](const ServerId& id) { return has_vote(id); });
-  const std::size_t own = has_vote(self()) ? 1 : 0;
-  return static_cast<std::size_t>(granted) + own >= latest().quorum();
+  std::vector<Doubt> votes;
+  if (has_vote(self())) votes.push_back(doubt_about(last_position()));
+  for (const auto& [peer, doubt] : candidate.votes) {
+    if (has_vote(peer)) votes.push_back(doubt);
+  }
+  const auto with = [&](Doubt doubt) {
+    return static_cast<std::size_t>(std::ranges::count(votes, doubt));
+  };
+  if (with(Doubt::none) >= latest().quorum()) return true;
+  return votes.size() == latest().voters() && 2 * with(Doubt::damaged) < votes.size();
 }
 
 void Consensus::on(Instant now, const Replied<RequestPreVoteReply>& replied) {
@@ -99,8 +111,8 @@ void Consensus::on(Instant now, const Replied<RequestPreVoteReply>& replied) {
       candidate != nullptr && candidate->pre_vote && candidate->term == replied.what.term;
   if (!is_current) return;
   foreign_members_.erase(replied.from);
-  candidate->note_answer_of(replied.from);
-  if (reply.granted) candidate->count_vote_of(replied.from);
+  candidate->answered_by.insert(replied.from);
+  candidate->count_vote_of(replied.from, reply);
   if (!has_won(*candidate)) return;
   // By the end of the write the others may follow a leader.
   disk_stalls(now) ? become_follower(now) : request_votes(now, false);
@@ -112,8 +124,8 @@ void Consensus::on(Instant now, const Replied<RequestVoteReply>& replied) {
   Candidate* candidate = std::get_if<Candidate>(&role_);
   const bool is_current =
       candidate != nullptr && !candidate->pre_vote && candidate->term == replied.what.term;
-  if (!is_current || !reply.granted || reply.term != candidate->term) return;
-  candidate->count_vote_of(replied.from);
+  if (!is_current || reply.term != candidate->term) return;
+  candidate->count_vote_of(replied.from, reply);
   if (has_won(*candidate)) become_leader(now);
 }
 

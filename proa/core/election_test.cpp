@@ -21,8 +21,10 @@ TEST(Election, RequestsVotesOnceItsOwnIsDurable) {
   EXPECT_TRUE(effects.send_now.empty());
 
   server.step(late(), Persisted{effects.write->ticket});
-  const RequestVoteRequest request{
-      .term = {2}, .candidate = candidate(a), .last_log = {.term = {1}, .index = {1}}};
+  const RequestVoteRequest request{.term = {2},
+                                   .candidate = candidate(a),
+                                   .last_log = {.term = {1}, .index = {1}},
+                                   .counts_doubts = true};
   EXPECT_EQ(server.take_effects().send_now,
             (std::vector<Send>{SendRequest{.to = b, .message = request, .what = vote_of({2})},
                                SendRequest{.to = c, .message = request, .what = vote_of({2})}}));
@@ -117,9 +119,9 @@ TEST(Election, DropsUnsentRequestsOfAFinishedCampaign) {
   const WriteId own_vote = server.take_effects().write->ticket;
   server.step(late(), received(heartbeat(b, {2})));  // b won the election
   server.step(late(), Persisted{own_vote});
-  EXPECT_EQ(
-      server.take_effects().send_now,
-      (std::vector{answer(AppendEntriesReply{.term = {2}, .last_log = {1}, .success = true})}));
+  EXPECT_EQ(server.take_effects().send_now,
+            (std::vector{answer(
+                AppendEntriesReply{.term = {2}, .last_log = {1}, .success = true, .level = 1})}));
 }
 
 // Paper §5.2: an AppendEntries of at least its term makes a candidate a follower.
@@ -185,8 +187,10 @@ TEST(PreVote, ComesFirstAndDoesNotChangeTheTerm) {
   server.step(late(), DeadlineReached{});
   const Effects effects = server.take_effects();
   EXPECT_FALSE(effects.write);
-  const RequestPreVoteRequest request{
-      .term = {2}, .candidate = candidate(a), .last_log = {.term = {1}, .index = {1}}};
+  const RequestPreVoteRequest request{.term = {2},
+                                      .candidate = candidate(a),
+                                      .last_log = {.term = {1}, .index = {1}},
+                                      .counts_doubts = true};
   EXPECT_EQ(effects.send_now,
             (std::vector<Send>{SendRequest{.to = b, .message = request, .what = vote_of({2})},
                                SendRequest{.to = c, .message = request, .what = vote_of({2})}}));
@@ -232,7 +236,8 @@ TEST(TimeoutNow, FromTheLeaderStartsAnElection) {
   const RequestVoteRequest request{.term = {2},
                                    .candidate = candidate(a),
                                    .last_log = {.term = {1}, .index = {1}},
-                                   .leadership_transfer = true};
+                                   .leadership_transfer = true,
+                                   .counts_doubts = true};
   EXPECT_THAT(
       effects.send_now,
       testing::Contains(Send{SendRequest{.to = c, .message = request, .what = vote_of({2})}}));

@@ -32,7 +32,7 @@ void Consensus::vote_request_failed(Instant now, const RequestFailed& failed) {
   if (failed.is_other_cluster) foreign_members_.insert(failed.to);
   Candidate* candidate = std::get_if<Candidate>(&role_);
   if (candidate == nullptr || !candidate->pre_vote || candidate->term != failed.what.term) return;
-  candidate->note_answer_of(failed.to);
+  candidate->answered_by.insert(failed.to);
   if (has_won(*candidate)) request_votes(now, false);
 }
 

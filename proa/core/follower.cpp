@@ -176,7 +176,9 @@ void Consensus::acknowledge_heartbeat(const Received<AppendEntriesInfo>& receive
                             .last_log = last_index(),
                             .success = true,
                             .applied = applied_index(),
-                            .level = options_.level},
+                            .level = options_.level,
+                            .digest = digests_.own(),
+                            .state_needed = state_needed()},
          pending_writes_.newest_hard_state());
 }
 

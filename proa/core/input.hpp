@@ -236,6 +236,26 @@ struct CommitAwaited {
   LogIndex index = {};
 };
 
+/// The log has entries that cannot be read because they are damaged.
+struct EntriesDamaged {
+  LogIndex from = {};  ///< the read began here
+};
+
+/// A caller, or the timer, asks all servers for their digests.
+struct DigestRequested {
+  ProposalId id = {};
+};
+
+/// The state machine of this server has computed a digest.
+struct Digested {
+  StateDigest digest = {};
+};
+
+/// This server has applied the entry with the digest of a majority.
+struct DigestAgreed {
+  StateDigest digest = {};
+};
+
 /// All inputs of Consensus::step.
 using Input = std::variant<
     DeadlineReached, Proposed, ChangeRequested, ReadRequested, TransferRequested, Persisted,
@@ -244,6 +264,7 @@ using Input = std::variant<
     Received<TimeoutNowRequest>, Received<InstallSnapshotRequest>, Replied<RequestVoteReply>,
     Replied<RequestPreVoteReply>, Replied<AppendEntriesReply>, Replied<TimeoutNowReply>,
     Replied<InstallSnapshotReply>, SnapshotTaken, LogFilled, SnapshotInstalled, RestoreRequested,
-    RestoreClosing, RestoreStored, RestoreEnded, BootstrapRequested, CommitAwaited>;
+    RestoreClosing, RestoreStored, RestoreEnded, BootstrapRequested, CommitAwaited, EntriesDamaged,
+    DigestRequested, Digested, DigestAgreed>;
 
 }  // namespace proa::core

@@ -43,6 +43,9 @@ struct Progress {
   Instant goal_set_at = {};
   bool keeps_pace = false;       ///< it reached the last goal within an election timeout
   LogIndex awaited_commit = {};  ///< see CommitAwaited
+  StateDigest digest = {};       ///< from the newest heartbeat
+  LogIndex state_needed = {};    ///< from the newest heartbeat; see AppendEntriesReply
+  LogIndex installed = {};       ///< the end of the last snapshot that it has accepted
 
   // Each of these delays the next append.
   bool waits_for_driver = false;              ///< the driver has not yet sent the last SendEntries
@@ -71,6 +74,7 @@ struct Progress {
   bool may_run_go() const { return !cluster; }
   /// hashicorp/raft sends its id from version 1.3.7 on.
   bool runs_go() const { return may_run_go() && names_itself; }
+  bool lacks_state() const { return installed < state_needed; }
   bool may_send() const { return !waits_for_driver && !is_in_flight && !backoff_until; }
 
   void end_heartbeat() {
@@ -96,6 +100,8 @@ struct Progress {
     into.last_contact = last_contact;
     into.level = level;
     into.runs_go = runs_go();
+    into.digest = digest;
+    into.lacks_state = lacks_state();
   }
 
   void clear_failures() {

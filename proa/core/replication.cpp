@@ -249,8 +249,12 @@ void Consensus::on(Instant now, const Replied<AppendEntriesReply>& replied) {
     peer->round_trip.add(replied.what.sent_at, now);
     peer->applied_index = reply.applied;
     if (reply.success) note_level(*peer, reply.level);
+    peer->digest = reply.digest;
+    peer->state_needed = reply.state_needed;
+    serve_state(*leader, *peer);
     const IndexRange unapplied{.first = next(reply.applied), .last = reply.last_log};
-    peer->still_applies = !peer->may_run_go() && unapplied.size() > kBusyLagMax;
+    peer->still_applies =
+        peer->lacks_state() || (!peer->may_run_go() && unapplied.size() > kBusyLagMax);
   }
   note_contact(now, *peer, replied.what);
   if (replied.what.kind == SentKind::append && replied.what.generation == peer->generation) {

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <optional>
+#include <set>
 #include <variant>
 #include <vector>
 
@@ -18,17 +20,16 @@ struct Candidate {
   bool pre_vote = false;
   Term term = {};         ///< with pre_vote one more than the current term
   WriteId own_vote = {};  ///< counts once this write is durable; unused with pre_vote
-  std::vector<ServerId> granted_by = {};  ///< the peers that granted, each once
-  /// With pre_vote: the peers that replied or could not be reached, each once.
-  std::vector<ServerId> answered_by = {};
+  /// The peers that granted, or refused only because of a doubt.
+  std::map<ServerId, Doubt> votes = {};
+  /// With pre_vote: the peers that replied or could not be reached.
+  std::set<ServerId> answered_by = {};
   bool waited_for_all = false;  ///< an election timeout has passed since the requests for pre-votes
 
-  void count_vote_of(const ServerId& peer) { add_once(granted_by, peer); }
-  void note_answer_of(const ServerId& peer) { add_once(answered_by, peer); }
-
- private:
-  static void add_once(std::vector<ServerId>& peers, const ServerId& peer) {
-    if (std::find(peers.begin(), peers.end(), peer) == peers.end()) peers.push_back(peer);
+  template <class VoteReply>
+  void count_vote_of(const ServerId& peer, const VoteReply& reply) {
+    if (reply.granted) votes[peer] = Doubt::none;
+    if (reply.doubt != Doubt::none) votes.emplace(peer, reply.doubt);
   }
 };
 
@@ -81,6 +82,7 @@ struct Leader {
   std::optional<Restoring> restoring = {};
   LogIndex restored = {};  ///< the end of the last snapshot of a user in this term
   std::optional<ApplyLag> apply_lag = {};
+  LogIndex compared = {};  ///< the newest digest for which it has found a majority, or none
   std::deque<ChangeRequested> waiting_changes = {};
   std::optional<MajorityCheck> check = {};  ///< for the first of waiting_changes
   /// Calls of add_voter whose server is still a nonvoter, see may_get_vote; each server once.

@@ -39,8 +39,8 @@ void Consensus::compact(LogIndex too_old, LogIndex earlier_snapshot) {
         last_removed = std::min(last_removed, peer.match_index);
     }
   }
-  last_removed =
-      std::min({std::max(last_removed, too_old), snapshot_.index, pending_writes_.durable_index()});
+  last_removed = std::min({std::max({last_removed, too_old, unusable_up_to_}), snapshot_.index,
+                           pending_writes_.durable_index()});
   if (last_removed < log_.first_index()) return;
   log_.compact(last_removed);
   effects_.compact = last_removed;
@@ -55,11 +55,14 @@ void Consensus::on(Instant now, const Received<InstallSnapshotRequest>& received
     return reply(received, {.term = term()});
   }
   if (!accept_leader(now, request.term, request.leader)) return reply(received, {.term = term()});
+  if (!accept_level_of(request.snapshot)) return reply(received, {.term = term()});
 
   const LogPosition last = request.snapshot.last;
   // The log has these entries. But a snapshot that is being installed may replace them.
   if (log_.term_at(last.index) == last.term && !installing_) commit_up_to(last.index);
-  if (last.index <= commit_index_) {
+  const bool replaces_state = lacks_state(repair()) && state_needed() <= last.index &&
+                              log_.term_at(last.index) == last.term;
+  if (last.index <= commit_index_ && !replaces_state) {
     const std::optional<Term> ours = log_.term_at(last.index);
     const bool differs = ours ? *ours != last.term : snapshot_.term < last.term;
     if (differs) report_committed_conflict(request.term, request.leader, last.index);
@@ -67,7 +70,7 @@ void Consensus::on(Instant now, const Received<InstallSnapshotRequest>& received
   }
   // A snapshot of an earlier term belongs to another log. The store sorts by term first, so a start
   // would use an own snapshot of the later term instead, and find a gap before the log.
-  if (last.term < log_.term_at(commit_index_)) {
+  if (last.term < log_.term_at(commit_index_) && !replaces_state) {
     report(Incident::Kind::commit_contradicted, request.leader,
            "the leader of term " + to_string(request.term) + " sent a snapshot that ends at " +
                to_string(last) +
@@ -90,6 +93,7 @@ void Consensus::on(Instant now, const SnapshotInstalled& installed) {
   PROA_ASSERT(installing_->request == installed.id);
   const Installing done = *std::exchange(installing_, std::nullopt);
   if (!installed.error) {
+    end_state_repair(done.snapshot.last.index);
     adopt_snapshot(done.snapshot);
     learn_from(done.snapshot);
     last_contact_ = now;
@@ -170,7 +174,9 @@ void Consensus::lack_entries_for(Progress& peer) {
 void Consensus::send_snapshot(const Leader& leader, Progress& peer) {
   if (leader.restoring) return;     // the state machine may refuse the newest one
   if (peer.is_unreachable) return;  // each attempt would read the whole snapshot to check it
-  LogIndex end_min = previous(log_.first_index());
+  LogIndex end_min = std::max(previous(log_.first_index()), unusable_up_to_);
+  if (peer.lacks_state() && peer.state_needed <= applied_index())
+    end_min = std::max(end_min, peer.state_needed);
   const bool can_end_after_its_log = peer.last_log < commit_index_;
   if (peer.runs_go() && !can_end_after_its_log) return;
   if (peer.may_run_go() && can_end_after_its_log) end_min = std::max(end_min, next(peer.last_log));
@@ -194,8 +200,7 @@ void Consensus::pass_log_of(Instant now, const Leader& leader, Progress& peer) {
                "log, at " + to_string(peer.last_log) +
                "; it takes no entries until a majority of other servers has committed that far");
   }
-  const bool may_append = !leader.transfer && !leader.restoring && has_vote(self());
-  if (!may_append || commit_index_ < last_index()) return;
+  if (!may_append_own(leader) || commit_index_ < last_index()) return;
   const std::uint64_t missing = peer.last_log.value - last_index().value;
   for (std::uint64_t i = 0; missing < kNoopsMax && i <= missing && i < kNoopsPerRound; ++i)
     append_own({.count = 1, .kind = EntryKind::noop});
@@ -217,6 +222,7 @@ void Consensus::on(Instant now, const Replied<InstallSnapshotReply>& replied) {
   PROA_ASSERT(replied.what.last <= last_index());
   peer->match_index = std::max(peer->match_index, replied.what.last);
   peer->catches_up_from = peer->match_index;
+  peer->installed = replied.what.last;
   peer->start_over(Progress::Mode::probe, next(peer->match_index), next_generation());
   peer->note_accepted();
   advance_commit(now);

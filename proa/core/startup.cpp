@@ -111,28 +111,10 @@ void Consensus::load(const StoredState& stored) {
   // After a crash an installed snapshot may be durable but not the term of its leader. This server
   // cannot have voted in a term that it never saved, so it may enter it.
   if (term() < snapshot_.term) enter_term(snapshot_.term, std::nullopt);
-  if (stored.log.rot_cut && hard_state_.repair_floor < stored.log.rot_cut) {
-    hard_state_.repair_floor = stored.log.rot_cut;
-    pending_writes_.save_hard_state();
-  }
-  end_repair_if_complete();
+  begin_repair(stored.log);
   cluster_commit_ = hard_state_.catch_up_to;
   end_catch_up_if_complete();
   if (stored.snapshot) learn_from(*stored.snapshot);
-}
-
-/// While acknowledged entries are missing from the log, this server neither votes nor campaigns.
-/// The repair is complete once the durable log reaches as far as before: a leader has sent all
-/// committed entries again (paper §5.4).
-void Consensus::end_repair_if_complete() {
-  if (!repairing()) return;
-  const std::optional<Term> durable_term = log_.term_at(durable_index());
-  if (!durable_term) return;
-  if (LogPosition{.term = *durable_term, .index = durable_index()} < hard_state_.repair_floor) {
-    return;
-  }
-  hard_state_.repair_floor.reset();
-  pending_writes_.save_hard_state();
 }
 
 void Consensus::end_catch_up_if_complete() {

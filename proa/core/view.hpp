@@ -10,6 +10,7 @@
 #include "proa/model/configuration.hpp"
 #include "proa/model/hard_state.hpp"
 #include "proa/model/peer_progress.hpp"
+#include "proa/model/repair.hpp"
 
 namespace proa::core {
 
@@ -32,7 +33,9 @@ struct View {
   std::uint64_t needed_level = 1;  ///< a server that cannot do it must stop
   /// Why a new cluster gets no leader; see Consensus::may_begin_cluster.
   std::string bootstrap_obstacle = {};
-  LogIndex catch_up_to = {};             ///< HardState::catch_up_to
+  LogIndex catch_up_to = {};  ///< HardState::catch_up_to
+  Repair repair = Repair::none;
+  StateDigest digest = {};               ///< the newest one of this server
   std::vector<PeerProgress> peers = {};  ///< of a leader; without ages
 };
 

@@ -2,6 +2,14 @@
 #include "proa/core/limits.hpp"
 
 namespace proa::core {
+namespace {
+
+template <class VoteReply>
+VoteReply vote_with(Term term, Doubt doubt) {
+  return {.term = term, .granted = doubt == Doubt::none, .doubt = doubt};
+}
+
+}  // namespace
 
 /// Handles RequestVote (paper §5.2, §5.4.1; thesis §4.2.3). The checks have the order of
 /// hashicorp/raft's requestVote.
@@ -20,17 +28,18 @@ void Consensus::on(Instant now, const Received<RequestVoteRequest>& received) {
 
   // A demoted server may have a higher term. Adopting the term lets the cluster make progress.
   if (has_no_vote(request.candidate, request.last_log)) return refuse(received);
-  if (repairing()) return refuse(received);  // the log lacks entries that this server acknowledged
+  const std::optional<Doubt> doubt = judge_log(request.last_log, request.counts_doubts);
 
   if (hard_state_.voted_in(request.term)) {
-    return reply(received, {.term = term(), .granted = hard_state_.voted_for(request.candidate)});
+    if (!hard_state_.voted_for(request.candidate)) return refuse(received);
+    return reply(received, vote_with<RequestVoteReply>(term(), doubt.value_or(Doubt::none)));
   }
-  if (has_newer_log_than(request.last_log)) return refuse(received);
+  if (!doubt) return refuse(received);
   // A snapshot that is being installed counts as part of the log; see contradicts_install.
   if (installing_ && request.last_log < installing_->snapshot.last) return refuse(received);
 
   grant_vote(now, request.candidate);  // durable before the reply is sent (paper Figure 2)
-  reply(received, {.term = term(), .granted = true});
+  reply(received, vote_with<RequestVoteReply>(term(), *doubt));
 }
 
 /// Handles RequestPreVote (thesis §9.6): the same checks, but without any change of state. As in
@@ -42,9 +51,22 @@ void Consensus::on(Instant now, const Received<RequestPreVoteRequest>& received)
   if (hears_another_leader(now, request.candidate)) return refuse(received);
   if (request.term < term() || kTermMax <= request.term) return refuse(received);
 
-  const bool granted = !has_no_vote(request.candidate, request.last_log) && !repairing() &&
-                       !has_newer_log_than(request.last_log);
-  reply(received, {.term = request.term, .granted = granted});
+  const std::optional<Doubt> doubt = judge_log(request.last_log, request.counts_doubts);
+  if (!doubt || has_no_vote(request.candidate, request.last_log))
+    return reply(received, {.term = request.term});
+  reply(received, vote_with<RequestPreVoteReply>(request.term, *doubt));
+}
+
+/// Compares a candidate's log with this one (paper §5.4.1). Nothing: the vote is refused.
+///
+/// A damaged server does not campaign, so its own log must not stop every other candidate. For a
+/// candidate that counts no doubts, an incomplete last write counts as one that a power cut has
+/// interrupted: otherwise such a cluster might never elect a leader after one.
+std::optional<Doubt> Consensus::judge_log(LogPosition last_log, bool counts_doubts) const {
+  const Doubt doubt = doubt_about(last_log);
+  if (doubt == Doubt::damaged) return counts_doubts ? std::optional{doubt} : std::nullopt;
+  if (has_newer_log_than(last_log)) return std::nullopt;
+  return counts_doubts ? doubt : Doubt::none;
 }
 
 /// Whether the candidate is not in this server's configuration. Also true for another server with
@@ -57,7 +79,7 @@ void Consensus::on(Instant now, const Received<RequestPreVoteRequest>& received)
 /// server has no newer log than a server that knows of its removal.
 bool Consensus::is_unknown_candidate(const Sender& candidate, LogPosition last_log) const {
   if (candidate.id == self()) return true;
-  if (latest().empty()) return !options_.vote_before_configuration;
+  if (latest().empty()) return !options_.vote_before_configuration && !hard_state_.repair_floor;
   if (has_older_log_than(last_log)) return false;
   return !candidate.id.value.empty() && !latest().is_member(candidate.id);
 }
@@ -89,7 +111,8 @@ void Consensus::reply(const Received<RequestVoteRequest>& received, RequestVoteR
   effects_.events.emplace_back(VoteRequested{.candidate = received.message.candidate.id,
                                              .term = received.message.term,
                                              .granted = reply.granted});
-  answer(received.id, reply, reply.granted ? newest_write() : pending_writes_.newest_hard_state());
+  const bool has_voted = reply.granted || reply.doubt != Doubt::none;
+  answer(received.id, reply, has_voted ? newest_write() : pending_writes_.newest_hard_state());
 }
 
 void Consensus::reply(const Received<RequestPreVoteRequest>& received, RequestPreVoteReply reply) {

@@ -213,16 +213,6 @@ TEST(RequestVote, IsGrantedOnceTheLeaderIsSilentForTheMinimumElectionTimeout) {
   EXPECT_EQ(answers(voter), (std::vector{answer(RequestVoteReply{.term = {2}, .granted = true})}));
 }
 
-TEST(RequestVote, IsRefusedWhileTheLogIsUnderRepair) {
-  Restored restored{.hard_state = {.term = {2}, .repair_floor = LogPosition{{2}, {5}}},
-                    .log = {.log = entries_of({1, 1}, {1}, {{voters({a, b, c}), {1}}})}};
-  Consensus voter{t0, options_for({}), restored};
-  voter.step(t0, vote_request(b, {3}, {.term = {2}, .index = {9}}));
-  EXPECT_EQ(answers(voter), (std::vector{answer(RequestVoteReply{.term = {3}})}));
-  voter.step(t0, pre_vote_request(b, {4}, {.term = {2}, .index = {9}}));
-  EXPECT_EQ(answers(voter), (std::vector{answer(RequestPreVoteReply{.term = {4}})}));
-}
-
 TEST(RequestVote, OfATermOutOfRangeIsRefused) {
   Consensus voter = server({});
   voter.step(t0, vote_request(b, {UINT64_MAX}, {.term = {1}, .index = {UINT64_MAX}}));

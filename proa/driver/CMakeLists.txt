@@ -1,10 +1,10 @@
 proa_library(driver
   LAYER   3
   DEPS    base model port core wire
-  SOURCES driver.cpp driver_calls.cpp driver_followers.cpp driver_requests.cpp driver_stop.cpp
-          driver_time.cpp state_metrics.cpp
-          apply/applier.cpp apply/fsm_call.cpp apply/fsm_restore.cpp apply/fsm_snapshot.cpp
-          apply/open_snapshot.cpp apply/read_ahead.cpp
+  SOURCES driver.cpp driver_calls.cpp driver_followers.cpp driver_repair.cpp driver_requests.cpp
+          driver_stop.cpp driver_time.cpp state_metrics.cpp
+          apply/applier.cpp apply/digester.cpp apply/fsm_call.cpp apply/fsm_restore.cpp
+          apply/fsm_snapshot.cpp apply/open_snapshot.cpp apply/read_ahead.cpp
           callers/inbox.cpp callers/pending_callers.cpp callers/pending_entries.cpp callers/queries.cpp
           forward/call_forwarder.cpp forward/command_forwarder.cpp forward/command_queue.cpp
           forward/leader_link.cpp

@@ -62,6 +62,10 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
                  .clock = *clock_,
                  .turn = *this,
                  .forwarder = forwarders_ ? &forwarders_->commands : nullptr}),
+      digester_({.runtime = parts_.runtime,
+                 .logger = parts_.config.logger,
+                 .interval = parts_.config.digest_interval},
+                *lanes_.snapshot, *this),
       applier_({.runtime = parts_.runtime,
                 .fsm = parts_.fsm,
                 .logs = parts_.logs,
@@ -73,7 +77,8 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
                 .callers = callers_,
                 .fsm_lane = *lanes_.fsm,
                 .reader_lane = *lanes_.fsm_reader,
-                .turn = *this}),
+                .turn = *this,
+                .digester = &digester_}),
       snapshot_taker_({.runtime = parts_.runtime,
                        .fsm = parts_.fsm,
                        .snapshots = parts_.snapshots,
@@ -157,6 +162,7 @@ Result<void> Driver::start() {
   read_log_time();
   PROA_TRY(parts_.transport->start(*this));
   snapshot_taker_.start();
+  digester_.start();
   request_turn();
   return {};
 }
@@ -193,6 +199,7 @@ void Driver::end_input() {
   if (!running()) return;
   const Instant now = parts_.runtime->now();
   drop_unwanted(now);
+  if (lacks_state(core_.repair())) fail_callers_without_state();
   proposer_.propose(now);
   core::Effects effects = core_.take_effects();
   follow_view(now);

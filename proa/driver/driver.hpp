@@ -157,6 +157,11 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void read_again(Queries::All queries);
   void restore(RestoreCall call);
 
+  // driver_repair.cpp
+  void on_damaged_log(LogIndex from, const Error& why) override;
+  bool refuses_without_state(Call& call);
+  void fail_callers_without_state();
+
   // driver_followers.cpp
   std::optional<Error> refusal() const;
   std::optional<Error> refusal_for(const ServerId& follower) const;
@@ -210,6 +215,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   FollowerOrder follower_order_;
   std::unique_ptr<Forwarders> forwarders_;  ///< nullptr: callers must ask the leader themselves
   Proposer proposer_;
+  Digester digester_;
   Applier applier_;
   SnapshotTaker snapshot_taker_;
   SnapshotPause snapshot_pause_;

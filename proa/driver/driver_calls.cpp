@@ -36,6 +36,7 @@ void Driver::read_again(Queries::All queries) {
 }
 
 void Driver::take(Call& call) {
+  if (refuses_without_state(call)) return;
   // As for a query: a restore that began after the index was confirmed may not reach a majority.
   if (auto* read = std::get_if<ReadIndexCall>(&call)) {
     ReadIndexCall caller{.promise = Promise<LogIndex>{parts_.runtime},

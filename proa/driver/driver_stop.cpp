@@ -127,6 +127,7 @@ void Driver::stop() {
   writer_.stop();
   snapshot_taker_.stop(shutdown_error(Outcome::unknown), parts_.config.shutdown_snapshot_wait);
   installer_.stop();
+  digester_.stop();
   user_restore_.stop();
   drain_lanes();
 }

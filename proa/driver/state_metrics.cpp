@@ -5,9 +5,19 @@
 namespace proa::driver {
 namespace {
 
-enum Gauge : std::uint8_t { leads, knows_leader, term, last_index, commit_index, applied_index };
+enum Gauge : std::uint8_t {
+  leads,
+  knows_leader,
+  term,
+  last_index,
+  commit_index,
+  applied_index,
+  repairs,
+  diverged
+};
 constexpr std::array kGauges{metric::kLeads,     metric::kKnowsLeader, metric::kTerm,
-                             metric::kLastIndex, metric::kCommitIndex, metric::kAppliedIndex};
+                             metric::kLastIndex, metric::kCommitIndex, metric::kAppliedIndex,
+                             metric::kRepairs,   metric::kDiverged};
 
 std::string_view counter_of(core::Role role) {
   switch (role) {
@@ -56,6 +66,8 @@ void StateMetrics::on_turn_end(const core::View& view, LogIndex applied) {
   set(last_index, view.last_log.index.value);
   set(commit_index, view.commit_index.value);
   set(applied_index, applied.value);
+  set(repairs, view.repair != Repair::none ? 1 : 0);
+  set(diverged, view.repair == Repair::diverged ? 1 : 0);
   if (revision_ == view.configurations_revision) return;
   revision_ = view.configurations_revision;
   metrics_->set_gauge(metric::kPeers,

@@ -33,7 +33,7 @@ class StateMetrics {
   LogIndex committed_ = {};
   std::uint64_t revision_ = 0;  ///< of the configuration that was reported
   bool deadline_passed_ = false;
-  std::array<std::optional<std::uint64_t>, 6> reported_ = {};
+  std::array<std::optional<std::uint64_t>, 8> reported_ = {};
 };
 
 }  // namespace proa::driver

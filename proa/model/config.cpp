@@ -56,6 +56,7 @@ Result<void> check_added_fields(const Config& config) {
   }
   PROA_TRY(check(DurationBound{"leader_wait", config.leader_wait, 1ms}));
   PROA_TRY(check(DurationBound{"shutdown_snapshot_wait", config.shutdown_snapshot_wait, 0ms}));
+  PROA_TRY(check(DurationBound{"digest_interval", config.digest_interval, 5ms}));
   if (constexpr std::size_t kMost = 1024; config.published.size() > kMost) {
     return invalid("published has " + std::to_string(config.published.size()) +
                    " bytes, must have at most " + std::to_string(kMost));

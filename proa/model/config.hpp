@@ -136,6 +136,9 @@ struct Config : ReloadableConfig {
   /// How long a server that stops waits for a snapshot that a threshold has begun; may be 0. Then
   /// further writes to its sink fail with Errc::shutdown, and the log keeps its entries.
   Duration shutdown_snapshot_wait = Duration::max();
+  /// So long after the last digest, a leader has all servers compare their states; see Fsm::digest.
+  /// At least 5 ms.
+  Duration digest_interval = std::chrono::hours{1};
 
   std::shared_ptr<Logger> logger = default_logger();  ///< for silence, give a NullLogger
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();

@@ -32,6 +32,9 @@ struct HardState {
   /// the cluster had committed by then. Before it the server must not campaign, because the
   /// configurations among its first entries are old.
   LogIndex catch_up_to = {};
+  /// Set from a digest that differs from the majority's until a snapshot has replaced the state:
+  /// the index of that digest.
+  LogIndex diverged_at = {};
 
   bool voted_in(Term in) const { return term == in && vote.has_value(); }
   /// Compares the address, as hashicorp/raft's requestVote does.

@@ -57,6 +57,7 @@ struct RequestVoteRequest {
   Candidate candidate = {};          ///< id and address
   LogPosition last_log = {};         ///< end of the candidate's log, for the check of §5.4.1
   bool leadership_transfer = false;  ///< the leader asked for this election (thesis §3.10)
+  bool counts_doubts = false;        ///< the candidate knows Doubt
   MessageHeader header = {};
   friend bool operator==(const RequestVoteRequest&, const RequestVoteRequest&) = default;
 };
@@ -85,6 +86,7 @@ struct RequestPreVoteRequest {
   Term term = {};
   Candidate candidate = {};
   LogPosition last_log = {};
+  bool counts_doubts = false;
   MessageHeader header = {};
   friend bool operator==(const RequestPreVoteRequest&, const RequestPreVoteRequest&) = default;
 };

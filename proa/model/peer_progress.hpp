@@ -4,6 +4,7 @@
 
 #include "proa/base/ids.hpp"
 #include "proa/base/time.hpp"
+#include "proa/model/state_digest.hpp"
 
 namespace proa {
 
@@ -18,6 +19,8 @@ struct PeerProgress {
   Duration last_contact_age = {};  ///< time since last_contact
   std::uint64_t level = 0;         ///< its Config::level; 0 while it answers no heartbeats
   bool runs_go = false;            ///< it answers as hashicorp/raft 1.3.7 or later does
+  StateDigest digest = {};         ///< its newest one
+  bool lacks_state = false;        ///< it has asked for a snapshot; see Repair
   friend bool operator==(const PeerProgress&, const PeerProgress&) = default;
 };
 

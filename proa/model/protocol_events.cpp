@@ -26,6 +26,8 @@ const char* to_string(StepDownCause cause) {
       return "it was removed or demoted";
     case StepDownCause::disk_stalled:
       return "its disk does not finish a write";
+    case StepDownCause::lacks_state:
+      return "it needs a snapshot of another server";
   }
   return "unknown";
 }

@@ -44,11 +44,12 @@ struct ElectionStarted {
 };
 
 enum class StepDownCause : std::uint8_t {
-  newer_term,   ///< another server has a newer term
-  no_majority,  ///< no majority replied within Config::leader_lease_timeout, or got its entries
-  transferred,  ///< another server was elected after a leadership transfer
-  removed,      ///< its removal or demotion is committed
-  disk_stalled  ///< its disk does not finish a write
+  newer_term,    ///< another server has a newer term
+  no_majority,   ///< no majority replied within Config::leader_lease_timeout, or got its entries
+  transferred,   ///< another server was elected after a leadership transfer
+  removed,       ///< its removal or demotion is committed
+  disk_stalled,  ///< its disk does not finish a write
+  lacks_state    ///< see Repair::state and Repair::diverged
 };
 
 /// This server led `term` and does not any more. A server that shuts down reports only RoleChanged.

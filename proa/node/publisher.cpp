@@ -51,6 +51,8 @@ void update(Status& status, const core::View& view, LogIndex applied, Changes ch
   status.snapshot = view.snapshot;
   status.last_contact = view.last_contact;
   status.cluster = view.cluster;
+  status.repair = view.repair;
+  status.digest = view.digest;
   status.fsm_pending = view.commit_index.value - std::min(applied, view.commit_index).value;
   status.peers = view.peers;
   if (!changes.configurations) return;
@@ -107,8 +109,17 @@ void Publisher::on_state(const core::View& view, LogIndex applied) {
   const Changes changes{.leader = has_news_ || is_new_term || !is_known(known_.leader, view),
                         .configurations = revision_ != view.configurations_revision};
   revision_ = view.configurations_revision;
+  if (view.repair != repair_) log_repair(view.repair);
   status_.with([&](Status& status) { update(status, view, applied, changes); });
   has_news_ = known_.role != role_of(view.role) || changes.leader || changes.configurations;
+}
+
+void Publisher::log_repair(Repair now) {
+  const bool was_severe = std::exchange(repair_, now) > Repair::last_write;
+  if (now == Repair::none)
+    return log(was_severe ? LogLevel::warn : LogLevel::info,
+               "the repair of this server is complete");
+  log(now == Repair::last_write ? LogLevel::warn : LogLevel::error, describe(now));
 }
 
 void Publisher::on_turn_end() {
@@ -167,7 +178,9 @@ void Publisher::log_unless_repeated(LogLevel level, const std::string& text, Las
 
 void Publisher::on_incident(const core::Incident& incident) {
   log_unless_repeated(LogLevel::warn, incident.detail, last_incident_);
-  if (incident.kind == core::Incident::Kind::stalled) return;  // no peer is at fault
+  using Kind = core::Incident::Kind;
+  if (incident.kind == Kind::stalled || incident.kind == Kind::digests_differ)
+    return;  // names no peer
   if (incident.kind == core::Incident::Kind::peer_lost_log) {
     return publish(PeerLostLog{.peer = incident.peer, .detail = incident.detail});
   }

@@ -251,6 +251,10 @@ Future<void> Raft::restore(SnapshotMeta meta, std::unique_ptr<ByteSource> source
   return future;
 }
 
+Future<LogIndex> Raft::verify_state() {
+  return inner_->submit(driver::DigestCall{inner_->promise<LogIndex>()});
+}
+
 Future<LogIndex> Raft::wait_applied(LogIndex index) {
   return inner_->submit(driver::WaitAppliedCall{index, inner_->promise<LogIndex>()});
 }

@@ -161,6 +161,10 @@ class Raft {
   /// not restored, unless a Proa leader has committed an entry after it. Start it again, and repeat
   /// the call.
   Future<void> restore(SnapshotMeta meta, std::unique_ptr<ByteSource> source);
+  /// Makes all servers compute Fsm::digest at the same entry, and compare the results. Completes
+  /// with the index of that entry once it is applied here. The results follow in Status::digest
+  /// and Status::peers. Errors: as barrier; it is never forwarded.
+  Future<LogIndex> verify_state();
   /// Completes once this server has applied everything up to `index`. Errors: busy, shutdown;
   /// leadership_lost or io_error, if a hung disk or state machine keeps this server from it.
   Future<LogIndex> wait_applied(LogIndex index);

@@ -8,6 +8,7 @@
 #include "proa/base/time.hpp"
 #include "proa/model/configuration.hpp"
 #include "proa/model/peer_progress.hpp"
+#include "proa/model/repair.hpp"
 #include "proa/model/work_progress.hpp"
 
 namespace proa {
@@ -34,6 +35,8 @@ struct Status {
   std::uint64_t fsm_pending = 0;  ///< committed entries that wait for the state machine
   LogPosition snapshot = {};
   std::optional<WorkProgress> long_work = {};  ///< as in the last LongWorkChanged
+  Repair repair = Repair::none;
+  StateDigest digest = {};  ///< the newest one of this server; see Fsm::digest
 
   ConfigurationAt latest_configuration = {};
   ConfigurationAt committed_configuration = {};

@@ -2,11 +2,13 @@
 
 #include <any>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <utility>
 
 #include "proa/base/bytes.hpp"
+#include "proa/base/fn.hpp"
 #include "proa/base/ids.hpp"
 #include "proa/base/result.hpp"
 #include "proa/base/time.hpp"
@@ -88,6 +90,15 @@ class Fsm {
   /// True if restore checks all bytes before it uses them, and changes nothing when it fails.
   /// The snapshot store then need not read a snapshot first to check it.
   virtual bool restore_detects_damage() const { return false; }
+
+  using DigestTask = Fn<Result<std::uint64_t>()>;
+  /// Returns a task that hashes the present state, or none. Quick, because apply waits for it. The
+  /// task runs on the snapshot lane beside apply, so it needs a copy. Equal states must give the
+  /// same number on all servers, also in different versions of the program.
+  ///
+  /// All servers call this at the same entry, regularly and for Raft::verify_state. A server whose
+  /// number differs from that of a majority serves nothing until it has a snapshot of the leader.
+  virtual DigestTask digest() { return {}; }
 };
 
 }  // namespace proa

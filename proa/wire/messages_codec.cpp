@@ -47,6 +47,13 @@ RpcHeader header_of(const Sender& sender, const MessageHeader& header) {
           .clock = unless_zero(header.clock)};
 }
 
+template <class VoteRequest>
+RpcHeader header_of_candidate(const VoteRequest& request) {
+  RpcHeader header = header_of(request.candidate, request.header);
+  if (request.counts_doubts) header.doubt = 0;
+  return header;
+}
+
 MessageHeader header_of_request(const RpcHeader& header) {
   return {.cluster = cluster_of(header),
           .server = {header.to.value_or("")},
@@ -170,11 +177,12 @@ Result<ArrivedMessage> message_of(RequestVoteRequestFrame&& frame) {
       .candidate = sender(frame.header, given(frame.header.addr, frame.candidate)),
       .last_log = {Term{frame.last_log_term}, LogIndex{frame.last_log_index}},
       .leadership_transfer = frame.leadership_transfer,
+      .counts_doubts = frame.header.doubt.has_value(),
       .header = header_of_request(frame.header)}};
 }
 
 RequestVoteRequestFrame frame_of(const RequestVoteRequest& request) {
-  return {.header = header_of(request.candidate, request.header),
+  return {.header = header_of_candidate(request),
           .term = request.term.value,
           .candidate = request.candidate.address.value,
           .last_log_index = request.last_log.index.value,
@@ -201,11 +209,12 @@ Result<ArrivedMessage> message_of(RequestPreVoteRequestFrame&& frame) {
       RequestPreVoteRequest{.term = Term{frame.term},
                             .candidate = sender(frame.header, frame.header.addr),
                             .last_log = {Term{frame.last_log_term}, LogIndex{frame.last_log_index}},
+                            .counts_doubts = frame.header.doubt.has_value(),
                             .header = header_of_request(frame.header)}};
 }
 
 RequestPreVoteRequestFrame frame_of(const RequestPreVoteRequest& request) {
-  return {.header = header_of(request.candidate, request.header),
+  return {.header = header_of_candidate(request),
           .term = request.term.value,
           .last_log_index = request.last_log.index.value,
           .last_log_term = request.last_log.term.value};

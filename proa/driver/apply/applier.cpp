@@ -129,8 +129,18 @@ void Applier::start_next(LogIndex most) {
   // The disk may lack the entries in the cache.
   Result<EntryView> read =
       read_ahead_.take({first, std::min(until, previous(around_.log_cache.first_index()))});
-  if (!read) return stop_after(std::move(read).error());
+  if (!read) return on_unreadable(std::move(read).error());
   if (!read->empty()) start(*std::move(read));
+}
+
+/// After damage, no further entry is applied until a snapshot is restored.
+void Applier::on_unreadable(Error why) {
+  if (why.code != Errc::corrupt) return stop_after(std::move(why));
+  until_ = applied_;
+  read_ahead_.drop();
+  around_.turn.at_turn_end(lifetime_.guard([this, from = next(applied_), why = std::move(why)] {
+    around_.turn.on_damaged_log(from, why);
+  }));
 }
 
 /// The driver is still carrying out the effects of this turn.
@@ -159,6 +169,8 @@ void Applier::finished(Job& job) {
   applied_ = job.entries.last_index();
   last_change_ = std::max(last_change_, job.answers.last_change);
   around_.turn.step(core::AppliedUpTo{applied_});
+  if (job.answers.digests != nullptr && around_.digester != nullptr)
+    around_.digester->take(std::move(*job.answers.digests));
   around_.callers.on_applied(job.range(), std::move(job.answers.responses));
 }
 

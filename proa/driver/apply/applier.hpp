@@ -7,6 +7,7 @@
 
 #include "proa/base/guarded.hpp"
 #include "proa/base/metrics.hpp"
+#include "proa/driver/apply/digester.hpp"
 #include "proa/driver/apply/read_ahead.hpp"
 #include "proa/driver/callers/pending_callers.hpp"
 #include "proa/driver/log/log_cache.hpp"
@@ -43,6 +44,7 @@ class Applier {
     LaneExecutor& fsm_lane;
     LaneExecutor& reader_lane;
     Turn& turn;
+    Digester* digester = nullptr;  ///< nullptr: digests are not compared
   };
   Applier(ApplierParts parts, Surroundings around);
 
@@ -92,6 +94,7 @@ class Applier {
  private:
   struct Job;
   void start(EntryView entries);
+  void on_unreadable(Error why);
   void stop_after(Error why);
   void finished(Job& job);
   void start_fsm_task();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
+#include "proa/wire/digest_entry.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::driver {
@@ -44,6 +45,21 @@ class BatchCall final : public Responses {
     commands_.clear();
   }
 
+  /// A state machine that has stored later entries cannot give the digest of this one.
+  void note_digest(const Entry& entry) {
+    const std::optional<StateDigest> digest = wire::digest_in(entry);
+    if (!digest || is_stored(entry)) return;
+    if (answers_.digests == nullptr) answers_.digests = std::make_unique<DigestWork>();
+    DigestWork& work = *answers_.digests;
+    if (digest->index != LogIndex{}) {
+      work.agreed = digest;
+      return;
+    }
+    flush();
+    work.asked_at = entry.index;
+    work.task = fsm_.digest();
+  }
+
   bool wanted(std::size_t position) const override {
     return !answers_.wanted.empty() && answers_.wanted[offset(position)];
   }
@@ -72,6 +88,8 @@ Result<void> run(Fsm& fsm, const Entry& entry, BatchCall& call, LogIndex& last_c
       call.add(entry);
       return {};
     case EntryKind::noop:
+      call.note_digest(entry);
+      return {};
     case EntryKind::barrier:
     case EntryKind::add_peer_deprecated:
     case EntryKind::remove_peer_deprecated:

@@ -2,13 +2,23 @@
 
 #include <any>
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "proa/base/result.hpp"
 #include "proa/model/entry.hpp"
+#include "proa/model/state_digest.hpp"
 #include "proa/port/fsm.hpp"
 
 namespace proa::driver {
+
+/// What the no-ops about digests have asked for and told; of each kind the newest.
+struct DigestWork {
+  LogIndex asked_at = {};     ///< 0: no entry has asked
+  Fsm::DigestTask task = {};  ///< empty: the state machine computes no digests
+  std::optional<StateDigest> agreed = {};
+};
 
 /// Says which responses have a caller, and holds the responses. Both lists are ordered by index
 /// from the first entry on, and empty without callers.
@@ -16,6 +26,7 @@ struct FsmAnswers {
   std::vector<bool> wanted = {};
   std::vector<std::any> responses = {};
   LogIndex last_change = {};  ///< the last command or configuration among the entries; 0: none
+  std::unique_ptr<DigestWork> digests = {};  ///< nullptr: no entry was about digests
 };
 
 /// Runs entries through the state machine in order. Commands go into one call of Fsm::apply until a

@@ -77,6 +77,11 @@ struct RestoreCall {
   Promise<LogIndex> promise;
 };
 
+/// Has all servers compare their states.
+struct DigestCall {
+  Promise<LogIndex> promise;
+};
+
 struct WaitAppliedCall {
   LogIndex index = {};
   Promise<LogIndex> promise;
@@ -99,6 +104,6 @@ struct ReloadCall {
 /// The calls of Raft's methods that are no proposals.
 using Call = std::variant<ChangeCall, VerifyCall, ReadIndexCall, ReadCall, TransferCall,
                           WaitAppliedCall, WaitLeaderCall, ReloadCall, SnapshotCall, RestoreCall,
-                          OpenSnapshotCall, BootstrapCall, WithdrawCall>;
+                          OpenSnapshotCall, BootstrapCall, WithdrawCall, DigestCall>;
 
 }  // namespace proa::driver

@@ -26,6 +26,7 @@ struct LimitOf {
   std::size_t operator()(const RestoreCall&) const { return limits.restore_calls; }
   std::size_t operator()(const OpenSnapshotCall&) const { return limits.snapshot_calls; }
   std::size_t operator()(const BootstrapCall&) const { return limits.change_calls; }
+  std::size_t operator()(const DigestCall&) const { return limits.change_calls; }
 };
 
 }  // namespace

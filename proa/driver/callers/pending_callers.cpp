@@ -124,6 +124,12 @@ void PendingCallers::take(BootstrapCall call) {
       .id = id, .configuration = std::move(call.configuration), .cluster = cluster});
 }
 
+void PendingCallers::take(DigestCall call) {
+  if (has_too_many_calls() || has_too_many_changes_in_log())
+    return refuse_as_busy(std::move(call.promise), "requests");
+  turn_.step(core::DigestRequested{open_call(std::move(call.promise))});
+}
+
 void PendingCallers::take(WaitAppliedCall call) {
   if (has_too_many_applied_waits()) return refuse_as_busy(std::move(call.promise), "callers");
   await_applied(call.index, std::move(call.promise));

@@ -39,6 +39,7 @@ class PendingCallers {
   void read_index_for_follower(const core::Confirmation& by, Promise<LogIndex> promise);
   void take(TransferCall call);
   void take(BootstrapCall call);
+  void take(DigestCall call);
   void take(WaitAppliedCall call);
   void take(WaitLeaderCall call);
   void take(WithdrawCall call) { withdrawals_.push_back(std::move(call)); }

@@ -67,6 +67,7 @@ Result<void> save(StableStore& store, const HardState& state) {
   values.push_back(term_and_index(kRepairFloorKey, state.repair_floor));
   values.push_back(term_and_index(kTornFloorKey, state.torn_floor));
   values.push_back(number(kCatchUpKey, state.catch_up_to.value));
+  values.push_back(number(kDivergedKey, state.diverged_at.value));
   if (state.vote) {
     values.push_back(number(kLastVoteTermKey, state.term.value));
     values.push_back(text(kLastVoteAddressKey, state.vote->address.value));
@@ -83,11 +84,13 @@ Result<HardState> load_hard_state(const StableStore& store) {
   PROA_TRY(std::optional<LogPosition> torn_floor, load_position(store, kTornFloorKey));
   PROA_TRY(const std::uint64_t cluster, load_number(store, kClusterKey));
   PROA_TRY(const std::uint64_t catch_up_to, load_number(store, kCatchUpKey));
+  PROA_TRY(const std::uint64_t diverged_at, load_number(store, kDivergedKey));
   HardState state{.term = {term},
                   .repair_floor = repair_floor,
                   .torn_floor = torn_floor,
                   .cluster = {cluster},
-                  .catch_up_to = {catch_up_to}};
+                  .catch_up_to = {catch_up_to},
+                  .diverged_at = {diverged_at}};
   if (term == 0 || vote_term != term) return state;
   PROA_TRY(std::string id, load_text(store, kLastVoteIdKey));
   PROA_TRY(std::string address, load_text(store, kLastVoteAddressKey));

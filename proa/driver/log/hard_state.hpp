@@ -16,6 +16,7 @@ inline constexpr const char* kLastVoteAddressKey = "LastVoteCand";
 inline constexpr const char* kLastVoteIdKey = "ProaLastVoteId";
 inline constexpr const char* kRepairFloorKey = "ProaRepairFloor";
 inline constexpr const char* kTornFloorKey = "ProaTornFloor";
+inline constexpr const char* kDivergedKey = "ProaDivergedAt";
 inline constexpr const char* kCatchUpKey = "ProaCatchUpTo";
 inline constexpr const char* kServerIdKey = "ProaServerId";
 inline constexpr const char* kClusterKey = "ProaCluster";

@@ -210,7 +210,9 @@ void PeerLink::on_read(const core::SendEntries& entries, Result<EntryView> view)
     unsent_ = *std::move(view);
     return send_unsent(entries);
   }
-  if (view.error().code != Errc::log_not_found) {
+  if (view.error().code == Errc::corrupt) {
+    around_.turn.on_damaged_log(entries.entries.first, view.error());
+  } else if (view.error().code != Errc::log_not_found) {
     return around_.turn.stop_after(std::move(view).error());
   }
   around_.turn.step(core::EntriesUnavailable{.to = id_, .generation = entries.generation});

@@ -1,12 +1,12 @@
 #include "proa/driver/rounds/proposer.hpp"
 
-#include <iterator>
 #include <span>
 #include <utility>
 
 #include "proa/base/assert.hpp"
 #include "proa/driver/turn/errors.hpp"
 #include "proa/driver/turn/log.hpp"
+#include "proa/wire/digest_entry.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::driver {
@@ -115,6 +115,7 @@ EntryView Proposer::encode(const core::OwnEntries& own) {
     }
     if (own.configuration != nullptr) entry.data = wire::encode_configuration(*own.configuration);
     if (own.cluster != ClusterId{}) entry.data = wire::encode_cluster(own.cluster);
+    if (own.digest) entry.data = wire::encode_digest(*own.digest);
     around_.callers.entries().add(entry.index, entry.term, around_.callers.take_entry_waiter(id));
   }
   return EntryView{wire::encode_block(std::span{encoded_}.subspan(first))};
@@ -162,13 +163,16 @@ void Proposer::drop(const Unwanted& is_unwanted) {
   if (!dropped.empty()) fail_all(std::move(dropped), withdrawn_error());
 }
 
-void Proposer::stop(const Error& why) {
-  pause_.disarm();
-  std::vector<Proposal> refused = std::exchange(submitted_, {});
+void Proposer::refuse_waiting(const Error& why) {
   std::vector<Proposal> waiting;
   parts_.inbox->take_proposals(1, waiting);
-  std::move(waiting.begin(), waiting.end(), std::back_inserter(refused));
-  fail_all(std::move(refused), why);
+  if (!waiting.empty()) fail_all(std::move(waiting), why);
+}
+
+void Proposer::stop(const Error& why) {
+  pause_.disarm();
+  fail_all(std::exchange(submitted_, {}), why);
+  refuse_waiting(why);
 }
 
 void Proposer::fail_all(std::vector<Proposal> proposals, const Error& why) {

@@ -62,6 +62,8 @@ class Proposer {
     times_.drop();
   }
   void drop(const Unwanted& is_unwanted);  ///< those that wait in the inbox
+  /// Fails the proposals in the inbox.
+  void refuse_waiting(const Error& why);
   /// Fails every proposal that is not in the log.
   void stop(const Error& why);
 

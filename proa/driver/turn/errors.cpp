@@ -44,6 +44,12 @@ Error hung_disk_error(const core::View& view) {
               "committed; ask the leader, and check the disk"};
 }
 
+Error no_state_error(const core::View& view) {
+  Error error = refusal(Errc::corrupt, std::string{describe(view.repair)} + ". Ask another server");
+  error.leader = leader_of(view);
+  return error;
+}
+
 Error other_data_error(const std::string& sign) {
   const std::string cause =
       "this server has other data than the leader, after an interrupted restore or a recovery: ";

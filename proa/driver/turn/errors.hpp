@@ -17,6 +17,8 @@ Error leadership_lost_error(const core::View& view);
 Error cannot_apply_error(const core::View& view);
 /// The same on a follower with a hung disk.
 Error hung_disk_error(const core::View& view);
+/// For the callers of a server that waits for a snapshot; see Repair.
+Error no_state_error(const core::View& view);
 /// For the reads of a follower whose committed entries are not those of the leader.
 Error other_data_error(const std::string& sign);
 

@@ -21,6 +21,8 @@ class Turn {
   virtual void at_turn_end(Fn<void()> task) = 0;
   /// Stops the server because its disk or its state machine has failed.
   virtual void stop_after(Error why) = 0;
+  /// A read of the log that began at `from` has found damage.
+  virtual void on_damaged_log(LogIndex /*from*/, const Error& why) { stop_after(why); }
   /// Adds Config::published of the leader that the error names, if that text is known.
   virtual void name_published(Error&) const {}
 

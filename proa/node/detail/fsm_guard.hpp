@@ -46,6 +46,14 @@ class FsmGuard final : public Fsm {
     return guard(*logger_, "restore_detects_damage",
                  [&] { return inner_->restore_detects_damage(); });
   }
+  DigestTask digest() override {
+    DigestTask task = guard(*logger_, "digest", [&] { return inner_->digest(); });
+    if (!task) return {};
+    // The task is destroyed before the state machine.
+    return [owner = inner_, logger = logger_, task = std::move(task)]() mutable {
+      return guard(*logger, "digest", std::exchange(task, {}));
+    };
+  }
 
  private:
   template <class F>

@@ -63,6 +63,7 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
   void introduce(std::uint64_t number, const Observer& observer);
   void publish(const AnyEvent& event);
   void tell(std::uint64_t number, const AnyEvent& event);
+  void log_repair(Repair now);
   void end_with(Result<Error> why);
   void log(LogLevel level, const std::string& text) const;
   void log_unless_repeated(LogLevel level, const std::string& text, LastLine& last) const;
@@ -73,6 +74,7 @@ class Publisher final : public driver::Listener, public std::enable_shared_from_
   Guarded<Observers> observers_;
   Guarded<End> end_;
   Known known_ = {};
+  Repair repair_ = Repair::none;  ///< as the log has told
   LastLine last_election_ = {};
   LastLine last_incident_ = {};
   bool has_news_ = false;                ///< the status may differ from `known_`

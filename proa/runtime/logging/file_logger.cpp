@@ -88,7 +88,7 @@ int write_log_text(int fd, std::string_view text) {
 Result<detail::UniqueFd> open_log_file(const std::string& path) {
   std::error_code reported_by_open;
   std::filesystem::create_directories(std::filesystem::path{path}.parent_path(), reported_by_open);
-  const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+  const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
   if (fd < 0) return detail::file_failure("log to", path, errno);
   return detail::UniqueFd{fd};
 }
