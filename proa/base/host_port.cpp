@@ -40,6 +40,11 @@ std::string to_string(const HostPort& address) {
   return text.append(":").append(std::to_string(address.port));
 }
 
+std::string_view without_final_dot(std::string_view host) {
+  if (host.size() > 1 && host.ends_with('.')) host.remove_suffix(1);
+  return host;
+}
+
 bool is_unspecified(std::string_view host) {
   const std::string text{host};
   in_addr ipv4{};

@@ -18,6 +18,9 @@ struct HostPort {
 Result<HostPort> parse_host_port(std::string_view text);  ///< Errors: invalid_config
 std::string to_string(const HostPort& address);           ///< brackets around an IPv6 address
 
+/// `db1.example.` and `db1.example` are the same host, and certificates have the second form.
+std::string_view without_final_dot(std::string_view host);
+
 /// Empty, 0.0.0.0 or `::`: a server can listen on it, but no client can connect to it.
 bool is_unspecified(std::string_view host);
 

@@ -31,5 +31,13 @@ TEST(HostPortText, NamesEveryInterface) {
     EXPECT_FALSE(is_unspecified(host));
 }
 
+TEST(HostPort, OnlyAnAddressOfThisMachineIsLoopback) {
+  for (const char* address : {"127.0.0.1:1", "127.0.1.1:1", "[::1]:1", "[::ffff:127.0.0.1]:1"})
+    EXPECT_TRUE(is_loopback_address(address)) << address;
+  for (const char* address :
+       {"0.0.0.0:1", "[::]:1", "10.0.0.127:1", "[::ffff:10.0.0.1]:1", "127.example:1", "127.0.0.1"})
+    EXPECT_FALSE(is_loopback_address(address)) << address;
+}
+
 }  // namespace
 }  // namespace proa

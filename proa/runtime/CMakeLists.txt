@@ -1,6 +1,7 @@
 if(PROA_TLS)
-  set(tls tls/certificates.cpp tls/tls.cpp tls/tls_credentials.cpp tls/tls_engine.cpp tls/tls_errors.cpp
-          tls/tls_files_watch.cpp tls/tls_handshake.cpp tls/tls_renewal.cpp tls/tls_stream.cpp)
+  set(tls tls/certificates.cpp tls/tls.cpp tls/tls_admission.cpp tls/tls_credentials.cpp tls/tls_engine.cpp
+          tls/tls_errors.cpp tls/tls_files_watch.cpp tls/tls_gate.cpp tls/tls_handshake.cpp tls/tls_renewal.cpp
+          tls/tls_stream.cpp)
   set(openssl OpenSSL::SSL)
 else()
   set(tls tls/without_tls.cpp)
@@ -11,7 +12,7 @@ set_source_files_properties(${tls} PROPERTIES UNITY_GROUP tls)  # tests/without 
 
 proa_library(runtime
   LAYER   5
-  DEPS    base model port store transport node
+  DEPS    base model port wire store transport node
   SOURCES disk_storage.cpp open.cpp tcp_transport.cpp
           files/direct_writer.cpp files/huge_pages.cpp files/posix_file.cpp files/posix_file_system.cpp
           logging/file_logger.cpp logging/queued_logger.cpp
@@ -31,9 +32,8 @@ proa_library(runtime
           loop/socket_events_test.cpp loop/timer_heap_test.cpp loop/turn_test.cpp loop/watchdog_test.cpp
           os/os_thread_test.cpp
           tcp/accept_test.cpp tcp/host_names_test.cpp tcp/moved_name_test.cpp tcp/net_over_tcp_test.cpp
-          tcp/streams_test.cpp tcp/tcp_test.cpp
-          tls/tls_files_test.cpp tls/tls_stream_test.cpp tls/tls_test.cpp
-  TEST_DEPS wire
+          tcp/server_port_test.cpp tcp/streams_test.cpp tcp/tcp_test.cpp
+          tls/tls_admission_test.cpp tls/tls_files_test.cpp tls/tls_stream_test.cpp tls/tls_test.cpp
   LINK    Threads::Threads Boost::headers CLI11::CLI11 ${openssl})
 
 # All that a program needs that embeds Proa: what proa/raft.hpp and proa/asio.hpp declare.

@@ -2,12 +2,19 @@
 
 #include <chrono>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "proa/base/result.hpp"
 #include "proa/base/time.hpp"
 
 namespace proa {
+
+/// The name of the CA of `proa tls init`. Its certificates count for the server that they name
+/// first.
+inline constexpr std::string_view kProaCaName = "Proa CA";
+/// A certificate with this host may connect to each server, though it is that of no member.
+inline constexpr std::string_view kOperatorHost = "operator.proa.invalid";
 
 /// A certificate and its private key, both in PEM format.
 struct CertifiedKey {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "proa/base/result.hpp"
 #include "proa/port/stream_layer.hpp"
@@ -31,5 +32,14 @@ struct TcpOptions {
 /// Errors: invalid_config (invalid address), io_error (the port is not available).
 Result<std::unique_ptr<StreamLayer>> tcp_stream_layer(std::shared_ptr<AsioRuntime> runtime,
                                                       const TcpOptions& options);
+
+/// A stream layer and the port below it.
+struct TcpPort {
+  std::shared_ptr<StreamLayer> streams = {};
+  std::vector<std::string> listens_at = {};  ///< IP addresses with the port; at least one
+};
+
+/// As tcp_stream_layer, for a caller that must know where the port listens.
+Result<TcpPort> open_tcp_port(std::shared_ptr<AsioRuntime> runtime, const TcpOptions& options);
 
 }  // namespace proa

@@ -28,6 +28,7 @@ struct CallHello {
   ServerId id = {};
   std::string group = {};
   ClusterId cluster = {};
+  std::string origin = {};  ///< not sent: a CallServer sets it to Stream::remote() of the caller
   friend bool operator==(const CallHello&, const CallHello&) = default;
 };
 

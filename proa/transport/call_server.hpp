@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string_view>
 
 #include "proa/port/call_port.hpp"
 #include "proa/port/runtime.hpp"
@@ -37,6 +38,9 @@ class CallServer {
   std::shared_ptr<CallPort> port() const;
   /// Bytes of the requests that are not answered yet. Changes on the loop.
   std::shared_ptr<const std::size_t> open_bytes() const;
+  /// Logs what a caller asks for, with its address and certificate. Any bytes in `request` stay on
+  /// one line.
+  void log_request(const CallHello& caller, std::string_view request) const;
   Result<void> start();
   void stop();  ///< closes every connection; open `respond`s then do nothing
 

@@ -34,6 +34,7 @@ class NetTransport final : public Transport {
   void flush() override;
   void drop_connections() override;
   std::unique_ptr<Peer> connect(const Server& server) override;
+  void admit_members(const ConfigurationAt& latest) override;
   std::size_t command_bytes_max() const override;
   std::shared_ptr<CallPort> calls() override;
 

@@ -22,6 +22,7 @@ class PeekedStream final : public Stream {
   void when_readable(Fn<void()> callback) override;
   void when_writable(Fn<void()> callback) override;
   std::size_t unacknowledged_bytes() const override;
+  bool was_reset() const override { return stream_->was_reset(); }
   std::string remote() const override;
 
  private:

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstddef>
 #include <memory>
+#include <optional>
 
 #include "proa/base/logger.hpp"
 #include "proa/port/runtime.hpp"
@@ -12,6 +14,7 @@ struct SplitOptions {
   std::size_t undecided_max = 64;  ///< connections without a first byte; the oldest is closed
   Duration first_byte_limit = std::chrono::seconds{10};
   std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();
+  std::optional<std::byte> first_byte = {};  ///< of calls(); nothing: that of Proa's own protocol
 };
 
 /// Lets two protocols share one port. The first byte of a connection decides: connections of Proa's

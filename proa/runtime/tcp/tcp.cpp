@@ -37,6 +37,7 @@ class TcpStreamLayer final : public StreamLayer {
     PROA_ASSERT(runtime_->on_loop());
     return detail::dial_tcp(runtime_, address, limit, std::move(done));
   }
+  std::vector<std::string> listens_at() const { return listener_->addresses(); }
 
  private:
   std::shared_ptr<AsioRuntime> runtime_;
@@ -63,10 +64,8 @@ Result<ServerAddress> advertised(const TcpOptions& options, const TcpListener& l
   return ServerAddress{to_string(address)};
 }
 
-}  // namespace
-
-Result<std::unique_ptr<StreamLayer>> tcp_stream_layer(std::shared_ptr<AsioRuntime> runtime,
-                                                      const TcpOptions& options) {
+Result<std::unique_ptr<TcpStreamLayer>> bind_layer(std::shared_ptr<AsioRuntime> runtime,
+                                                   const TcpOptions& options) {
   PROA_TRY(const HostPort bind, parse_host_port(options.bind));
   // Checked before the port is bound.
   const bool advertises_bind = options.advertise.empty() || options.advertise == options.bind;
@@ -75,6 +74,20 @@ Result<std::unique_ptr<StreamLayer>> tcp_stream_layer(std::shared_ptr<AsioRuntim
   PROA_TRY(listener->bind(bind));
   PROA_TRY(ServerAddress address, advertised(options, *listener));
   return std::make_unique<TcpStreamLayer>(std::move(runtime), listener, std::move(address));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<StreamLayer>> tcp_stream_layer(std::shared_ptr<AsioRuntime> runtime,
+                                                      const TcpOptions& options) {
+  PROA_TRY(std::unique_ptr<StreamLayer> layer, bind_layer(std::move(runtime), options));
+  return layer;
+}
+
+Result<TcpPort> open_tcp_port(std::shared_ptr<AsioRuntime> runtime, const TcpOptions& options) {
+  PROA_TRY(auto layer, bind_layer(std::move(runtime), options));
+  std::vector<std::string> listens_at = layer->listens_at();
+  return TcpPort{.streams = std::move(layer), .listens_at = std::move(listens_at)};
 }
 
 }  // namespace proa

@@ -131,6 +131,13 @@ Result<void> TcpListener::bind(const HostPort& address) {
   return {};
 }
 
+std::vector<std::string> TcpListener::addresses() const {
+  std::vector<std::string> all;
+  for (const Port& port : ports_)
+    all.push_back(text_of(end_of(port.bound.get(), ::getsockname)));
+  return all;
+}
+
 Result<void> TcpListener::accept(Fn<void(std::unique_ptr<Stream>)> accepted) {
   PROA_ASSERT(!accepted_);
   if (!ports_.empty() && ports_.front().bound.get() < 0) {

@@ -24,6 +24,7 @@ class TcpListener : public std::enable_shared_from_this<TcpListener> {
   /// Errors: invalid_config (unknown host name), io_error (the port is not available).
   Result<void> bind(const HostPort& address);
   boost::asio::ip::tcp::endpoint endpoint() const { return endpoint_; }
+  std::vector<std::string> addresses() const;  ///< all that are bound; call it before accept()
 
   /// Errors: io_error (the system has no memory left).
   Result<void> accept(Fn<void(std::unique_ptr<Stream>)> accepted);

@@ -96,6 +96,13 @@ std::size_t TcpStream::unacknowledged_bytes() const {
   return static_cast<std::size_t>(std::max(bytes, 0));
 }
 
+bool TcpStream::was_reset() const {
+  tcp_info info = {};
+  socklen_t size = sizeof info;
+  return ::getsockopt(connection_->socket.get(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+         info.tcpi_state == TCP_CLOSE;
+}
+
 Failure TcpStream::end(std::optional<Error>& failed, std::string_view what, int error_number) {
   std::string detail = "the connection with " + connection_->remote + " ";
   detail.append(what);

@@ -36,6 +36,7 @@ class TcpStream final : public Stream {
   void when_readable(Fn<void()> callback) override;
   void when_writable(Fn<void()> callback) override;
   std::size_t unacknowledged_bytes() const override;
+  bool was_reset() const override;
   std::string remote() const override { return connection_->remote; }
 
  private:

@@ -12,6 +12,8 @@
 #include <memory>
 #include <string_view>
 
+#include "proa/base/host_port.hpp"
+
 namespace proa {
 namespace {
 
@@ -55,7 +57,8 @@ Result<std::string> subject_names(const CertificateOptions& options) {
     PROA_TRY(check_host(host));
     boost::system::error_code not_numeric;
     boost::asio::ip::make_address(host, not_numeric);
-    text += (text.empty() ? "" : ",") + std::string{not_numeric ? "DNS:" : "IP:"} + host;
+    text += (text.empty() ? "" : ",") + std::string{not_numeric ? "DNS:" : "IP:"};
+    text += without_final_dot(host);
   }
   return text;
 }

@@ -10,6 +10,7 @@
 #include <tuple>
 
 #include "proa/runtime/os/system_error.hpp"
+#include "proa/runtime/tls/tls_engine.hpp"
 
 namespace proa::detail {
 namespace {
@@ -86,7 +87,14 @@ std::shared_ptr<X509> first_to_expire(SSL_CTX* context) {
 
 Result<TlsFiles> read_tls_files(const TlsOptions& options) {
   TlsFiles files;
-  PROA_TRY(files.authorities, read_file(options.ca_file));
+  if (options.certificate_file.empty()) {
+    return refused(Errc::invalid_config,
+                   "the path of the certificates is empty; give their directory, or remove --tls "
+                   "and PROA_TLS to connect without TLS");
+  }
+  if (options.asks_for_certificate) {
+    PROA_TRY(files.authorities, read_file(options.ca_file));
+  }
   PROA_TRY(files.certificate, read_file(options.certificate_file));
   PROA_TRY(files.key, read_file(options.key_file));
   return files;
@@ -99,7 +107,8 @@ Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& o
   ssl::context& context = credentials->context;
   set_protocol(context.native_handle());
   ErrorCode error;
-  (void)context.add_certificate_authority(boost::asio::buffer(files.authorities), error);
+  if (options.asks_for_certificate)
+    (void)context.add_certificate_authority(boost::asio::buffer(files.authorities), error);
   if (error) return unusable(options.ca_file, "holds no certificates of a CA", error);
   // Each CA of the file is trusted, also one that is no root.
   ::X509_STORE_set_flags(::SSL_CTX_get_cert_store(context.native_handle()),
@@ -122,6 +131,9 @@ Result<std::shared_ptr<TlsCredentials>> make_tls_credentials(const TlsOptions& o
                                              ": it has another algorithm");
   }
   credentials->first_to_expire = first_to_expire(context.native_handle());
+  credentials->names = certified_names(credentials->own);
+  if (!options.asks_for_certificate) return credentials;
+  ::SSL_CTX_set_alpn_select_cb(context.native_handle(), TlsEngine::select_protocol, nullptr);
   (void)context.set_verify_mode(ssl::verify_peer | ssl::verify_fail_if_no_peer_cert, error);
   if (error) return unusable(options.ca_file, "cannot be used", error);
   return credentials;

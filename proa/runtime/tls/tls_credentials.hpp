@@ -7,6 +7,7 @@
 #include <string>
 
 #include "proa/runtime/tls.hpp"
+#include "proa/runtime/tls/tls_admission.hpp"
 
 namespace proa::detail {
 
@@ -26,6 +27,7 @@ struct TlsCredentials {
   TlsFiles files = {};  ///< from which they were made
   boost::asio::ssl::context context{boost::asio::ssl::context::tls};
   X509* own = nullptr;                         ///< our own certificate; `context` keeps it
+  CertifiedNames names = {};                   ///< of `own`
   std::shared_ptr<X509> first_to_expire = {};  ///< of `own` and the CAs above it
 };
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
+#include "proa/base/host_port.hpp"
 
 namespace proa::detail {
 namespace {
@@ -20,7 +21,8 @@ constexpr std::size_t kAddedBytesMax = 4096;
 /// cannot have this name.
 bool expect_name(SSL* connection, const std::string& name) {
   X509_VERIFY_PARAM* const expected = ::SSL_get0_param(connection);
-  ::X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
+  ::X509_VERIFY_PARAM_set_hostflags(
+      expected, X509_CHECK_FLAG_NO_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
   boost::system::error_code not_numeric;
   const auto address = boost::asio::ip::make_address(name, not_numeric);
   const auto expect_ip = [expected](const auto& bytes) {
@@ -28,9 +30,19 @@ bool expect_name(SSL* connection, const std::string& name) {
   };
   if (!not_numeric && address.is_v4()) return expect_ip(address.to_v4().to_bytes());
   if (!not_numeric) return expect_ip(address.to_v6().to_bytes());
-  const bool matches_subdomains = name.starts_with('.');
-  return !matches_subdomains &&
-         ::X509_VERIFY_PARAM_set1_host(expected, name.data(), name.size()) == 1;
+  if (name.starts_with('.')) return false;  // it would match all names below it
+  std::string host{without_final_dot(name)};
+  const std::string with_dot = host + ".";
+  // A proxy may choose the server by this name (SNI). The macro for it has a cast of C.
+  const bool is_sent = ::SSL_is_server(connection) == 1 || host.contains('*') ||
+                       ::SSL_ctrl(connection, SSL_CTRL_SET_TLSEXT_HOSTNAME,
+                                  TLSEXT_NAMETYPE_host_name, host.data()) == 1;
+  return is_sent && ::X509_VERIFY_PARAM_set1_host(expected, host.data(), host.size()) == 1 &&
+         ::X509_VERIFY_PARAM_add1_host(expected, with_dot.data(), with_dot.size()) == 1;
+}
+
+const unsigned char* members_protocol() {
+  return reinterpret_cast<const unsigned char*>(kMembersProtocol.data());
 }
 
 }  // namespace
@@ -52,12 +64,39 @@ TlsEngine::TlsEngine(SSL_CTX& context, TlsSide side, TlsExpectation expected)
   side == TlsSide::dials ? ::SSL_set_connect_state(ssl_.get()) : ::SSL_set_accept_state(ssl_.get());
   if (!expected_.name.empty() && !expect_name(ssl_.get(), expected_.name))
     fail_with("'" + expected_.name + "' is no name that a certificate can have");
+  if (expected_.asks_for_members &&
+      ::SSL_set_alpn_protos(ssl_.get(), members_protocol(), kMembersProtocol.size()) != 0)
+    fail_with("OpenSSL has no memory for the connection");
+}
+
+int TlsEngine::select_protocol(SSL* /*connection*/, const unsigned char** selected,
+                               unsigned char* bytes, const unsigned char* offered,
+                               unsigned int offered_bytes, void* /*unused*/) {
+  if (!std::ranges::equal(std::span{offered, offered_bytes},
+                          std::span{members_protocol(), kMembersProtocol.size()}))
+    return SSL_TLSEXT_ERR_NOACK;
+  *selected = &offered[1];
+  *bytes = offered[0];
+  return SSL_TLSEXT_ERR_OK;
+}
+
+bool TlsEngine::is_for_members() const {
+  const unsigned char* protocol = nullptr;
+  unsigned int bytes = 0;
+  ::SSL_get0_alpn_selected(ssl_.get(), &protocol, &bytes);
+  return bytes > 0;
 }
 
 int TlsEngine::on_verified(int accepted, X509_STORE_CTX* verifying) {
   const auto* const ssl = static_cast<const SSL*>(
       ::X509_STORE_CTX_get_ex_data(verifying, ::SSL_get_ex_data_X509_STORE_CTX_idx()));
   TlsEngine& self = *static_cast<TlsEngine*>(SSL_get_app_data(ssl));
+  if (accepted != 0 && ::X509_STORE_CTX_get_error_depth(verifying) == 0) {  // the last call
+    self.other_side_ = certified_names(::X509_STORE_CTX_get0_cert(verifying));
+    if (!self.expected_.admits || self.expected_.admits(self.other_side_)) return accepted;
+    ::X509_STORE_CTX_set_error(verifying, X509_V_ERR_CERT_REVOKED);  // its alert tells the reason
+    accepted = 0;
+  }
   if (accepted == 0) self.failure_ = refusal_of(*verifying, self.expected_);
   return accepted;
 }
@@ -90,7 +129,10 @@ bool TlsEngine::succeeded(int result) {
                     : "the other side sends, but does not read");
       break;
     default:
-      fail_with(tls_reason(::ERR_get_error()));
+      const unsigned long error = ::ERR_get_error();
+      fail_with(tls_reason(error));
+      if (ERR_GET_REASON(error) == SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED && expected_.not_admitted)
+        expected_.not_admitted(failure_);
   }
   return false;
 }

@@ -6,11 +6,15 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "proa/base/bytes.hpp"
 #include "proa/runtime/tls/tls_errors.hpp"
 
 namespace proa::detail {
+
+/// A list for ALPN with one protocol, after its length; see TlsGate.
+inline constexpr std::string_view kMembersProtocol = "\x0cproa-members";
 
 enum class TlsSide { dials, accepts };
 
@@ -35,9 +39,18 @@ class TlsEngine {
   TlsEngine& operator=(const TlsEngine&) = delete;
 
   Stage stage() const { return stage_; }
+  bool accepts() const { return ssl_ != nullptr && ::SSL_is_server(ssl_.get()) == 1; }
   const std::string& failure() const { return failure_; }
   void continue_handshake();
   void close();  ///< adds the notice of the end to unsent()
+  void fail_with(std::string why);
+
+  /// Of the certificate that was verified; empty without one.
+  const CertifiedNames& other_side() const { return other_side_; }
+  bool is_for_members() const;  ///< both sides have agreed on kMembersProtocol
+  /// For SSL_CTX_set_alpn_select_cb.
+  static int select_protocol(SSL* connection, const unsigned char** selected, unsigned char* bytes,
+                             const unsigned char* offered, unsigned int offered_bytes, void*);
 
   // Bytes without encryption. Call these only after the handshake has succeeded.
   bool can_read();  ///< decrypts the next record to find out
@@ -60,7 +73,6 @@ class TlsEngine {
   static int on_verified(int accepted, X509_STORE_CTX* verifying);
   bool has_input() const;
   bool succeeded(int result);
-  void fail_with(std::string why);
 
   const TlsExpectation expected_;
   std::unique_ptr<BIO, int (*)(BIO*)> buffers_{nullptr, ::BIO_free};  ///< `ssl_` has the other end
@@ -68,6 +80,7 @@ class TlsEngine {
   Stage stage_ = Stage::handshake;
   bool write_needs_input_ = false;
   std::string failure_ = {};
+  CertifiedNames other_side_ = {};
 };
 
 }  // namespace proa::detail

@@ -11,6 +11,8 @@
 #include <memory>
 #include <string_view>
 
+#include "proa/runtime/certificates.hpp"
+
 namespace proa::detail {
 namespace {
 
@@ -50,13 +52,23 @@ std::string text_of(const GENERAL_NAME& name) {
   return boost::asio::ip::make_address_v6(v6).to_string();
 }
 
+std::unique_ptr<GENERAL_NAMES, void (*)(GENERAL_NAMES*)> alternative_names(
+    const X509* certificate) {
+  return {static_cast<GENERAL_NAMES*>(
+              ::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
+          [](GENERAL_NAMES* all) { ::GENERAL_NAMES_free(all); }};
+}
+
+/// Empty: it has none.
+std::string common_name_in(const X509_NAME* whole) {
+  const int at = ::X509_NAME_get_index_by_NID(whole, NID_commonName, -1);
+  return at < 0 ? "" : escaped(::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(whole, at)));
+}
+
 /// The names and addresses that a certificate is for.
 std::string names_in(const X509* certificate) {
   constexpr int kNamesMax = 8;
-  const std::unique_ptr<GENERAL_NAMES, void (*)(GENERAL_NAMES*)> names{
-      static_cast<GENERAL_NAMES*>(
-          ::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
-      [](GENERAL_NAMES* all) { ::GENERAL_NAMES_free(all); }};
+  const auto names = alternative_names(certificate);
   std::string text;
   for (int i = 0; i < std::min(sk_GENERAL_NAME_num(names.get()), kNamesMax); ++i) {
     const std::string one = text_of(*sk_GENERAL_NAME_value(names.get(), i));
@@ -73,6 +85,11 @@ std::string_view reason_of_alert(int reason) {
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
       return "the other side does not know the CA that signed the certificate of this one; give "
              "both the same CA file";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
+      return "the other side knows no member with the certificate of this one; add a new server "
+             "with proa member add ADDRESS or add_voter, and run commands with the certificate of "
+             "a "
+             "member or an operator";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
@@ -85,7 +102,7 @@ std::string_view reason_of_alert(int reason) {
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_HTTP_REQUEST:
     case SSL_R_PACKET_LENGTH_TOO_LONG:
-      return "it does not speak TLS; use TLS on all servers or on none";
+      return "it does not speak TLS; turn TLS on there";
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
       return "the two sides have no version of TLS in common; 1.2 is the oldest that is allowed";
@@ -100,11 +117,20 @@ std::string_view reason_of_alert(int reason) {
 
 }  // namespace
 
+CertifiedNames certified_names(const X509* certificate) {
+  CertifiedNames names{
+      .shown = common_name(certificate),
+      .is_of_proa_ca = common_name_in(::X509_get_issuer_name(certificate)) == kProaCaName};
+  const auto all = alternative_names(certificate);
+  for (int i = 0; i < sk_GENERAL_NAME_num(all.get()); ++i) {
+    const std::string host = text_of(*sk_GENERAL_NAME_value(all.get(), i));
+    if (!host.empty()) names.hosts.push_back(normal_host(host));
+  }
+  return names;
+}
+
 std::string common_name(const X509* certificate) {
-  const X509_NAME* const subject = ::X509_get_subject_name(certificate);
-  const int at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  const std::string name =
-      at < 0 ? "" : escaped(::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
+  const std::string name = common_name_in(::X509_get_subject_name(certificate));
   return name.empty() ? "without a name" : name;
 }
 
@@ -132,6 +158,10 @@ std::string refusal_of(X509_STORE_CTX& verifying, const TlsExpectation& expected
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
       return what + "is for " + names_in(certificate) + " and not for " + expected.name +
              "; correct the address, or make a certificate with this name";
+    case X509_V_ERR_CERT_REVOKED:
+      return what + "is for " + names_in(certificate) +
+             " and for no member of the cluster; add a new server with proa member add ADDRESS or "
+             "add_voter, and stop a removed one";
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:

@@ -97,7 +97,7 @@ void TlsFilesWatch::warn_before_end() {
       first == credentials_->own ? "" : "the CA '" + common_name(first) + "' of ";
   runtime_->context().logger->log(
       LogLevel::warn, of + options_.certificate_file + (is_over ? " expired on " : " expires on ") +
-                          text_of(end) + "; replace it, or the other servers refuse this one");
+                          text_of(end) + "; replace it, or connections with this server fail");
 }
 
 }  // namespace proa::detail

@@ -11,7 +11,7 @@ namespace proa::detail {
 /// Threads: the loop.
 class TlsHandshake {
  public:
-  using Done = Fn<void(Result<std::unique_ptr<Stream>>)>;
+  using Done = Fn<void(Result<std::unique_ptr<TlsStream>>)>;
 
   /// `done` runs once, after this call; it may destroy this object.
   TlsHandshake(std::shared_ptr<Runtime> runtime, std::unique_ptr<TlsStream> stream,

@@ -18,9 +18,8 @@ bool is_valid_now(const X509* certificate) {
          ::ASN1_TIME_cmp_time_t(::X509_get0_notAfter(certificate), now) > 0;
 }
 
-bool has_host(X509* certificate, const std::string& host) {
-  return ::X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
-         ::X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1;
+bool has_host(const TlsCredentials& credentials, const std::string& host) {
+  return std::ranges::contains(credentials.names.hosts, normal_host(host));
 }
 
 void pass_bytes(TlsEngine& sender, TlsEngine& receiver) {
@@ -80,8 +79,8 @@ Result<TlsRenewal> read_tls_renewal(const TlsOptions& options, TlsCredentials& i
 
   // The others may reach this server by another name, so the host is no reason to refuse.
   TlsRenewal renewal{.credentials = next};
-  if (options.server_name.empty() && has_host(in_use.own, own_host) &&
-      !has_host(next->own, own_host)) {
+  if (options.asks_for_certificate && options.server_name.empty() && has_host(in_use, own_host) &&
+      !has_host(*next, own_host)) {
     renewal.warning = file + " is now the certificate '" + common_name(next->own) +
                       "', which is not for " + own_host +
                       "; replace it if other servers connect to that host";

@@ -43,10 +43,23 @@ void TlsStream::continue_handshake() {
   if (engine_->stage() == Stage::handshake && !is_broken) return await_bytes();
   Fn<void(Result<void>)> done = std::exchange(handshake_done_, {});
   if (engine_->stage() == Stage::open && !is_broken) return done({});
-  done(fail(Errc::peer_unreachable,
-            engine_->stage() == Stage::failed
-                ? "no TLS connection with " + remote() + ": " + engine_->failure()
-                : failure().detail + " during the TLS handshake; does it use TLS?"));
+  if (engine_->stage() == Stage::failed) {
+    return done(fail(Errc::peer_unreachable,
+                     "no TLS connection with " + plain_->remote() + ": " + engine_->failure()));
+  }
+  done(fail(has_received_ ? Errc::peer_unreachable : kClosedInSilence,
+            failure().detail + " during the TLS handshake; does it use TLS?"));
+}
+
+void TlsStream::end(std::string why) {
+  engine_->fail_with(std::move(why));
+  watch();
+}
+
+std::string TlsStream::remote() const {
+  const std::string& name = other_side().shown;
+  if (name.empty() || !engine_->accepts()) return plain_->remote();
+  return plain_->remote() + " with the certificate '" + name + "'";
 }
 
 bool TlsStream::output_has_ended() const {
@@ -61,7 +74,7 @@ Error TlsStream::failure() const {
   if (!has_failed && write_failed_) return *write_failed_;
   return {
       .code = Errc::peer_unreachable,
-      .detail = "the connection with " + remote() +
+      .detail = "the connection with " + plain_->remote() +
                 (has_failed ? " failed: " + engine_->failure() : " was closed by the other end")};
 }
 
@@ -91,7 +104,9 @@ Result<std::size_t> TlsStream::read_some(std::span<std::byte> buffer) {
 void TlsStream::receive() {
   const Result<std::size_t> arrived = plain_->read_some(engine_->space());
   if (!arrived) read_failed_ = arrived.error();
-  if (arrived && *arrived > 0) engine_->received(*arrived);
+  if (!arrived || *arrived == 0) return;
+  has_received_ = true;
+  engine_->received(*arrived);
 }
 
 void TlsStream::await_bytes() {
@@ -204,7 +219,13 @@ void TlsStream::watch() {
 
 /// A callback may set the next one or destroy the stream.
 void TlsStream::notify() {
-  if (handshake_done_) return continue_handshake();
+  if (handshake_done_) {
+    const auto steps = steps_.lock();
+    if (steps == nullptr) return continue_handshake();
+    return steps->add([this, is_alive = is_alive_] {
+      if (*is_alive && handshake_done_) continue_handshake();
+    });
+  }
   const std::shared_ptr<bool> is_alive = is_alive_;
   if (readable_ && read_in_turn_ < kTurnBytesMax && can_read()) std::exchange(readable_, {})();
   if (*is_alive && writable_ && can_write()) std::exchange(writable_, {})();

@@ -5,10 +5,12 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "proa/port/runtime.hpp"
 #include "proa/port/stream_layer.hpp"
+#include "proa/runtime/tls/handshake_queue.hpp"
 #include "proa/runtime/tls/tls_engine.hpp"
 
 namespace proa::detail {
@@ -21,6 +23,9 @@ class TlsStream final : public Stream {
   /// After so many bytes in one direction the stream waits for a later turn. Encrypting a large
   /// command at once would delay heartbeats.
   static constexpr std::size_t kTurnBytesMax = std::size_t{2} << 20;
+  /// The error of a handshake if the other side has closed and sent nothing, as a server without
+  /// TLS does.
+  static constexpr Errc kClosedInSilence = Errc::unsupported_protocol;
 
   /// `runtime` must outlive all calls but the destructor.
   TlsStream(Runtime& runtime, std::unique_ptr<Stream> plain, std::unique_ptr<TlsEngine> engine);
@@ -29,13 +34,20 @@ class TlsStream final : public Stream {
   /// Verifies the other side's certificate. `done` runs once, after this call, and may destroy the
   /// stream. It must have succeeded before the stream is used.
   void handshake(Fn<void(Result<void>)> done);
+  void queue_steps_in(std::weak_ptr<HandshakeQueue> steps) { steps_ = std::move(steps); }
+
+  const CertifiedNames& other_side() const { return engine_->other_side(); }
+  bool is_for_members() const { return engine_->is_for_members(); }
+  void end(std::string why);  ///< all further reads and writes fail
+  std::shared_ptr<const bool> is_alive() const { return is_alive_; }
 
   Result<std::size_t> read_some(std::span<std::byte> buffer) override;
   Result<std::size_t> write_some(std::span<const ByteView> pieces) override;
   void when_readable(Fn<void()> callback) override;
   void when_writable(Fn<void()> callback) override;
   std::size_t unacknowledged_bytes() const override;
-  std::string remote() const override { return plain_->remote(); }
+  bool was_reset() const override { return plain_->was_reset(); }
+  std::string remote() const override;  ///< of an accepted connection with its certificate
 
  private:
   using Stage = TlsEngine::Stage;
@@ -64,10 +76,12 @@ class TlsStream final : public Stream {
   std::optional<Error> write_failed_ = {};  ///< of `plain_`
   bool awaits_bytes_ = false;               ///< of `plain_`
   bool awaits_room_ = false;                ///< of `plain_`
-  std::vector<std::byte> record_ = {};      ///< short pieces, joined
+  bool has_received_ = false;
+  std::vector<std::byte> record_ = {};  ///< short pieces, joined
   std::size_t read_in_turn_ = 0;
   std::size_t written_in_turn_ = 0;
 
+  std::weak_ptr<HandshakeQueue> steps_ = {};  ///< absent: the steps run at once
   Fn<void(Result<void>)> handshake_done_ = {};
   Fn<void()> readable_ = {};
   Fn<void()> writable_ = {};

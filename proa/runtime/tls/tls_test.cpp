@@ -220,7 +220,7 @@ TEST_F(Tls, SaysThatTheOtherSideHasNoTls) {
     });
   });
   connected.get_future().wait();
-  log_->wait_for("it does not speak TLS; use TLS on all servers or on none");
+  log_->wait_for("it does not speak TLS; turn TLS on there");
   EXPECT_TRUE(read(*client_, 1000).second);  // the connection is closed
 }
 

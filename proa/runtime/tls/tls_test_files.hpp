@@ -70,13 +70,15 @@ inline void set_name(X509* certificate, const std::string& name) {
 
 /// The certificate gets `made.key` as its key, `ca` as its issuer, and `name` unless that is empty.
 inline CertifiedKey signed_again(const CertifiedKey& made, const CertifiedKey& ca,
-                                 const std::string& name = {}) {
+                                 const std::string& name = {}, bool has_hosts = true) {
   const auto key_of = [](const CertifiedKey& owner) {
     return TestKey{::PEM_read_bio_PrivateKey(bio_with(owner.key).get(), nullptr, nullptr, nullptr),
                    ::EVP_PKEY_free};
   };
   const TestCertificate certificate = certificate_of(made);
   if (!name.empty()) set_name(certificate.get(), name);
+  if (!has_hosts)
+    ::X509_add1_ext_i2d(certificate.get(), NID_subject_alt_name, nullptr, 0, X509V3_ADD_DELETE);
   ::X509_set_pubkey(certificate.get(), key_of(made).get());
   ::X509_set_issuer_name(certificate.get(), ::X509_get_subject_name(certificate_of(ca).get()));
   EXPECT_GT(::X509_sign(certificate.get(), key_of(ca).get(), ::EVP_sha256()), 0);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "proa/base/detail/hex.hpp"
 #include "proa/transport/calls/call_client.hpp"
 #include "proa/transport/calls/call_codec.hpp"
 #include "proa/transport/calls/call_connection.hpp"
@@ -92,6 +93,7 @@ class CallInbound final : public CallConnectionOwner,
   Result<void> on_hello(const CallHello& theirs) override {
     server_->runtime->cancel_timer(hello_timer_);
     caller_ = theirs;
+    caller_.origin = remote();
     connection_->send_hello();
     return {};
   }
@@ -235,6 +237,17 @@ std::shared_ptr<CallPort> CallServer::port() const {
 
 std::shared_ptr<const std::size_t> CallServer::open_bytes() const {
   return {inner_, &inner_->open_bytes};
+}
+
+void CallServer::log_request(const CallHello& caller, std::string_view request) const {
+  constexpr std::size_t kShownBytesMax = 512;
+  std::string line = caller.origin + " asks to ";
+  for (const char letter : request.substr(0, kShownBytesMax)) {
+    const auto byte = static_cast<unsigned char>(letter);
+    const bool is_plain = byte >= ' ' && byte <= '~' && byte != '\\';
+    line += is_plain ? std::string(1, letter) : "\\" + to_hex(byte, 2);
+  }
+  inner_->log(LogLevel::info, line);
 }
 
 void CallServer::on(std::uint8_t kind, Handler handler) {

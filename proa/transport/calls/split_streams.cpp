@@ -86,7 +86,8 @@ void SplitStreams::Inner::on_readable(std::uint64_t number) {
   const auto read = undecided.at(number).stream->read_some(first);
   if (!read) return drop(number, read.error().detail, LogLevel::debug);  // as by a health check
   if (*read == 0) return await_first_byte(number);
-  const Side side = first[0] == kCallFirstByte ? calls_side : raft_side;
+  const Side side =
+      first[0] == options.first_byte.value_or(kCallFirstByte) ? calls_side : raft_side;
   if (!listeners[side] && side == raft_side) {
     // A leader tries several times a second while this server waits to be added.
     return drop(number, "Raft has not started on this server", LogLevel::debug);
@@ -132,6 +133,9 @@ class SideLayer final : public StreamLayer {
   std::unique_ptr<Dialing> dial(const ServerAddress& address, Duration limit,
                                 Fn<void(Result<std::unique_ptr<Stream>>)> done) override {
     return inner_->port->dial(address, limit, std::move(done));
+  }
+  void admit_members(const ConfigurationAt& latest) override {
+    inner_->port->admit_members(latest);
   }
 
  private:

@@ -77,6 +77,10 @@ std::unique_ptr<Peer> NetTransport::connect(const Server& server) {
   return std::make_unique<NetPeer>(net_, server);
 }
 
+void NetTransport::admit_members(const ConfigurationAt& latest) {
+  net_->streams->admit_members(latest);
+}
+
 std::size_t NetTransport::command_bytes_max() const {
   const std::size_t request_bytes_max = net_->options.request_bytes_max;
   return request_bytes_max - std::min(request_bytes_max, kFramingBytesMax);
