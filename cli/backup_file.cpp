@@ -22,6 +22,7 @@ namespace {
 
 constexpr std::string_view kTitle = "proa backup, format ";
 constexpr std::string_view kFormat = "1";
+constexpr mode_t kMode = 0600;  // as the data directory
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 
 std::string unfinished(const std::string& path) { return path + ".part"; }
@@ -86,7 +87,7 @@ Result<void> BackupWriter::begin(const BackupMeta& meta) {
 Result<void> BackupWriter::open(const std::string& path) {
   const std::string part = unfinished(path);
   const int number =
-      ::open(part.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666);
+      ::open(part.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, kMode);
   if (number < 0) return failed("create", part);
   decltype(file_) file{::fdopen(number, "w"), &std::fclose};
   if (file == nullptr) {
@@ -99,6 +100,9 @@ Result<void> BackupWriter::open(const std::string& path) {
   PROA_TRY(check_is_free(path));  // another backup may just have renamed this file
   if (struct stat facts = {}; ::fstat(number, &facts) == 0 && facts.st_nlink > 1)
     return refused(Errc::invalid_config, part + " is a link to another file; remove it");
+  // File systems without modes refuse this, so only a file that was there before must take it.
+  if (::fchmod(number, kMode) != 0 && ::lseek(number, 0, SEEK_END) > 0)
+    return refused(Errc::invalid_config, part + " may be readable for other users; remove it");
   if (::ftruncate(number, 0) != 0) return failed("empty", part);
   file_ = std::move(file);
   path_ = path;

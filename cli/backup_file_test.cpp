@@ -31,6 +31,15 @@ TEST_F(BackupFile, TakesOverTheFileOfAnInterruptedBackupButNotOfARunningOne) {
   EXPECT_TRUE(BackupReader::open(path));
 }
 
+TEST_F(BackupFile, IsForItsOwnerAloneAlsoAfterAnInterruptedBackup) {
+  std::ofstream{part} << "x";
+  fs::permissions(part, fs::perms::all);
+  BackupWriter writer = create().value();
+  EXPECT_TRUE(writer.begin({}));
+  EXPECT_TRUE(writer.finish());
+  EXPECT_EQ(fs::status(path).permissions(), fs::perms::owner_read | fs::perms::owner_write);
+}
+
 TEST_F(BackupFile, ReplacesNoFileThatHasAppearedMeanwhile) {
   BackupWriter writer = create().value();
   EXPECT_TRUE(writer.begin({}));

@@ -3,20 +3,23 @@
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace proa::cli {
 
 std::optional<TlsOptions> TlsFlags::options() const {
-  if (directory.empty()) return {};
-  TlsOptions options = tls_files_in(directory);
+  // CLI11 skips an empty variable. It must not turn TLS off: tls_stream_layer refuses it.
+  if (!directory && std::getenv("PROA_TLS") == nullptr) return {};
+  TlsOptions options = tls_files_in(directory.value_or(""));
   options.server_name = name;
   return options;
 }
 
 void add_tls_flags(CLI::App& command, TlsFlags& flags) {
   command
-      .add_option("--tls", flags.directory,
-                  "directory with ca.crt, tls.crt and tls.key, if the servers use TLS")
+      .add_option_function<std::string>(
+          "--tls", [&flags](const std::string& path) { flags.directory = path; },
+          "directory with ca.crt, tls.crt and tls.key, if the servers use TLS")
       ->type_name("DIR")
       ->envname("PROA_TLS");
   command.add_option("--tls-name", flags.name, "name that the certificates of all servers have")

@@ -15,7 +15,7 @@ namespace proa::cli {
 
 /// Flags for the certificate that a command shows to servers with TLS.
 struct TlsFlags {
-  std::string directory = {};
+  std::optional<std::string> directory = {};
   std::string name = {};
   std::optional<TlsOptions> options() const;  ///< nothing: no encryption
 };

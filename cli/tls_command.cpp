@@ -15,6 +15,7 @@
 #include "proa/base/host_port.hpp"
 #include "proa/runtime/certificates.hpp"
 #include "proa/runtime/tls.hpp"
+#include "server/admin/identity.hpp"
 #include "server/process/settings.hpp"
 
 namespace proa::cli {
@@ -30,6 +31,7 @@ constexpr mode_t kSecret = 0600;
 struct InitOptions {
   std::string directory = "proa-tls";
   std::string cluster = {};
+  std::vector<std::string> operators = {};
   int days = 365;
   bool renew = false;
 };
@@ -86,7 +88,7 @@ Result<CertifiedKey> open_ca(const std::string& directory) {
     PROA_TRY(ca.key, read_file(key));
     return ca;
   }
-  PROA_TRY(ca, make_ca({.name = "Proa CA", .valid_until = kCaDays * kDay}));
+  PROA_TRY(ca, make_ca({.name = std::string{kProaCaName}, .valid_until = kCaDays * kDay}));
   PROA_TRY(write_file(key, ca.key, kSecret));
   PROA_TRY(write_file(certificate, ca.certificate, kPublic));
   line("new   " + certificate + " and ca.key, valid for " + std::to_string(kCaDays) + " days");
@@ -97,7 +99,7 @@ Result<CertifiedKey> open_ca(const std::string& directory) {
 std::vector<std::string> hosts_of(const server::ListedServer& server, const std::string& host) {
   std::vector<std::string> hosts{host, "localhost", "127.0.0.1", "::1"};
   hosts.erase(std::remove(hosts.begin() + 1, hosts.end(), host), hosts.end());
-  std::erase(hosts, server.name);
+  hosts.erase(std::remove(hosts.begin() + 1, hosts.end(), server.name), hosts.end());
   return hosts;
 }
 
@@ -107,48 +109,60 @@ bool has_ca(const std::string& path, const CertifiedKey& ca) {
   return trusted && trusted->contains(ca.certificate);
 }
 
-Result<void> certify(const server::ListedServer& server, const CertifiedKey& ca,
-                     const InitOptions& options) {
-  if (server.name.find_first_not_of('.') == std::string::npos)
-    return refused(Errc::invalid_config, "no directory can be made for the name " + server.name);
-  const TlsOptions files = tls_files_in(options.directory + "/" + server.name);
+/// The certificates that the flags ask for.
+Result<std::vector<CertificateOptions>> wanted_by(const InitOptions& options) {
+  std::vector<CertificateOptions> wanted;
+  if (!options.cluster.empty() || options.operators.empty()) {
+    const auto servers = server::parse_cluster(options.cluster);
+    if (!servers) return refused(Errc::invalid_config, "--cluster: " + servers.error().detail);
+    for (const server::ListedServer& server : *servers) {
+      PROA_TRY(const HostPort address, parse_host_port(server.address.value));
+      wanted.push_back({.name = server.name, .hosts = hosts_of(server, address.host)});
+    }
+  }
+  for (const std::string& name : options.operators) {
+    PROA_TRY(server::check_name(name));
+    if (std::ranges::contains(wanted, name, &CertificateOptions::name))
+      return refused(Errc::invalid_config, "--operator: the name " + name + " is given twice");
+    wanted.push_back({.name = name, .hosts = {std::string{kOperatorHost}}});
+  }
+  return wanted;
+}
+
+Result<void> certify(CertificateOptions owner, const CertifiedKey& ca, const InitOptions& options) {
+  if (owner.name.find_first_not_of('.') == std::string::npos)
+    return refused(Errc::invalid_config, "no directory can be made for the name " + owner.name);
+  const TlsOptions files = tls_files_in(options.directory + "/" + owner.name);
   const bool trusts_ca = has_ca(files.ca_file, ca);
   const bool trusts_other = !trusts_ca && exists(files.ca_file);
   if (!options.renew && exists(files.certificate_file)) {
     line("kept  " + files.certificate_file);
     if (trusts_other) {
-      hint(files.ca_file + " lacks the CA of " + options.directory + ", so " + server.name +
+      hint(files.ca_file + " lacks the CA of " + options.directory + ", so " + owner.name +
            " refuses new certificates. Put the earlier ca.crt and ca.key back, or add --renew");
     }
     return {};
   }
-  PROA_TRY(const HostPort address, parse_host_port(server.address.value));
-  const CertificateOptions certificate{.name = server.name,
-                                       .hosts = hosts_of(server, address.host),
-                                       .valid_until = options.days * kDay};
-  PROA_TRY(const CertifiedKey made, make_server_certificate(ca, certificate));
-  PROA_TRY(make_directory(options.directory + "/" + server.name));
+  owner.valid_until = options.days * kDay;
+  PROA_TRY(const CertifiedKey made, make_server_certificate(ca, owner));
+  PROA_TRY(make_directory(options.directory + "/" + owner.name));
   if (!trusts_ca) PROA_TRY(write_file(files.ca_file, ca.certificate, kPublic));
   if (trusts_other) line("new   " + files.ca_file + ", in place of another CA");
   PROA_TRY(write_file(files.key_file, made.key, kSecret));
   PROA_TRY(write_file(files.certificate_file, made.certificate, kPublic));
-  line("new   " + files.certificate_file + " for " + address.host + ", valid for " +
+  line("new   " + files.certificate_file + " for " + owner.hosts.front() + ", valid for " +
        std::to_string(options.days) + " days");
   return {};
 }
 
 Exit init(const InitOptions& options) {
-  const auto servers = server::parse_cluster(options.cluster);
-  if (!servers) {
-    Error wrong = servers.error();
-    wrong.detail = "--cluster: " + wrong.detail;
-    return report(wrong);
-  }
+  const auto wanted = wanted_by(options);
+  if (!wanted) return report(wanted.error());
   if (const auto made = make_directory(options.directory); !made) return report(made.error());
   const auto ca = open_ca(options.directory);
   if (!ca) return report(ca.error());
-  for (const server::ListedServer& server : *servers)
-    if (const auto done = certify(server, *ca, options); !done) return report(done.error());
+  for (const CertificateOptions& certificate : *wanted)
+    if (const auto done = certify(certificate, *ca, options); !done) return report(done.error());
   line(
       "\nCopy the directory of each server to it, and give it to proa serve --tls.\n"
       "Keep ca.key away from the servers: with it a program can join the cluster.");
@@ -167,8 +181,12 @@ void add_tls(CLI::App& app, Run& run) {
   command
       ->add_option("--cluster", options->cluster,
                    "the servers with their addresses, as for proa serve")
-      ->type_name("N1=H1:7401,...")
-      ->required();
+      ->type_name("N1=H1:7401,...");
+  command
+      ->add_option("--operator", options->operators,
+                   "make a certificate for commands that run on another machine; may be repeated")
+      ->type_name("NAME")
+      ->allow_extra_args(false);
   command->add_option("--days", options->days, "how long the certificates are valid")
       ->type_name("N")
       ->capture_default_str()

@@ -61,23 +61,24 @@ void answer_status(const std::shared_ptr<Context>& context) {
 /// `change` reads the body of the call and begins the change; its future answers the call.
 template <class Change>
 void answer_change(const std::shared_ptr<Context>& context, CallKind kind, Change change) {
-  context->server.on(number_of(kind), [context, change](const CallHello&, const SharedBytes& body,
-                                                        CallRespond respond) {
-    // The caller asks the leader itself, also one that takes no changes from followers.
-    if (const Status now = context->raft.status(); now.role != Role::leader) {
-      return respond(fail(Error{.code = Errc::not_leader,
-                                .outcome = Outcome::not_executed,
-                                .leader = now.leader,
-                                .detail = "this server does not lead"}));
-    }
-    CallReader reader{body};
-    Result<Future<LogIndex>> begun = change(context->raft, reader);
-    if (!begun) return respond(fail(std::move(begun).error()));
-    std::move(*begun).then([respond = std::move(respond)](Result<LogIndex> index) mutable {
-      if (!index) return respond(fail(std::move(index).error()));
-      respond(CallWriter{}.u64(index->value).take());
-    });
-  });
+  context->server.on(
+      number_of(kind),
+      [context, change](const CallHello& caller, const SharedBytes& body, CallRespond respond) {
+        // The caller asks the leader itself, also one that takes no changes from followers.
+        if (const Status now = context->raft.status(); now.role != Role::leader) {
+          return respond(fail(Error{.code = Errc::not_leader,
+                                    .outcome = Outcome::not_executed,
+                                    .leader = now.leader,
+                                    .detail = "this server does not lead"}));
+        }
+        CallReader reader{body};
+        Result<Future<LogIndex>> begun = change(caller, reader);
+        if (!begun) return respond(fail(std::move(begun).error()));
+        std::move(*begun).then([respond = std::move(respond)](Result<LogIndex> index) mutable {
+          if (!index) return respond(fail(std::move(index).error()));
+          respond(CallWriter{}.u64(index->value).take());
+        });
+      });
 }
 
 /// A joining server and an operator may ask for the same vote. A second Raft::add_voter would end
@@ -102,43 +103,58 @@ Future<LogIndex> add_voter(const std::shared_ptr<Context>& context, Server serve
   return shared;
 }
 
+/// Only a forced change has this last field.
+WithoutMajority rule_in(CallReader& reader) {
+  return !reader.at_end() && reader.flag() ? WithoutMajority::proceed : WithoutMajority::refuse;
+}
+
 void answer_changes(const std::shared_ptr<Context>& context) {
   using Begun = Result<Future<LogIndex>>;
-  answer_change(context, CallKind::add, [context](Raft& raft, CallReader& reader) -> Begun {
-    const LogIndex based_on{reader.u64()};
-    Server server = reader.server();
-    PROA_TRY(reader.finish("a call to add a server"));
-    return server.suffrage == Suffrage::voter ? add_voter(context, std::move(server), based_on)
-                                              : raft.add_nonvoter(std::move(server), based_on);
-  });
-  answer_change(context, CallKind::remove, [](Raft& raft, CallReader& reader) -> Begun {
-    const LogIndex based_on{reader.u64()};
-    ServerId id{reader.text()};
-    PROA_TRY(reader.finish("a call to remove a server"));
-    return raft.remove_server(std::move(id), based_on);
-  });
-  answer_change(context, CallKind::demote, [](Raft& raft, CallReader& reader) -> Begun {
-    const LogIndex based_on{reader.u64()};
-    ServerId id{reader.text()};
-    PROA_TRY(reader.finish("a call to demote a server"));
-    return raft.demote_voter(std::move(id), based_on);
-  });
+  answer_change(context, CallKind::add,
+                [context](const CallHello& caller, CallReader& reader) -> Begun {
+                  const LogIndex based_on{reader.u64()};
+                  Server server = reader.server();
+                  PROA_TRY(reader.finish("a call to add a server"));
+                  context->server.log_request(caller, "add the server " + to_string(server));
+                  return server.suffrage == Suffrage::voter
+                             ? add_voter(context, std::move(server), based_on)
+                             : context->raft.add_nonvoter(std::move(server), based_on);
+                });
+  answer_change(context, CallKind::remove,
+                [context](const CallHello& caller, CallReader& reader) -> Begun {
+                  const LogIndex based_on{reader.u64()};
+                  ServerId id{reader.text()};
+                  const WithoutMajority rule = rule_in(reader);
+                  PROA_TRY(reader.finish("a call to remove a server"));
+                  context->server.log_request(caller, "remove the server " + id.value);
+                  return context->raft.remove_server(std::move(id), based_on, rule);
+                });
+  answer_change(context, CallKind::demote,
+                [context](const CallHello& caller, CallReader& reader) -> Begun {
+                  const LogIndex based_on{reader.u64()};
+                  ServerId id{reader.text()};
+                  const WithoutMajority rule = rule_in(reader);
+                  PROA_TRY(reader.finish("a call to demote a server"));
+                  context->server.log_request(caller, "demote the server " + id.value);
+                  return context->raft.demote_voter(std::move(id), based_on, rule);
+                });
 }
 
 void answer_transfer(const std::shared_ptr<Context>& context) {
-  context->server.on(number_of(CallKind::transfer),
-                     [context](const CallHello&, const SharedBytes& body, CallRespond respond) {
-                       CallReader reader{body};
-                       const ServerId to{reader.text()};
-                       if (auto whole = reader.finish("a call to hand leadership over"); !whole)
-                         return respond(fail(std::move(whole).error()));
-                       context->raft
-                           .leadership_transfer(to.value.empty() ? std::nullopt : std::optional{to})
-                           .then([respond = std::move(respond)](Result<void> done) mutable {
-                             if (!done) return respond(fail(std::move(done).error()));
-                             respond(SharedBytes{});
-                           });
-                     });
+  context->server.on(
+      number_of(CallKind::transfer),
+      [context](const CallHello& caller, const SharedBytes& body, CallRespond respond) {
+        CallReader reader{body};
+        const ServerId to{reader.text()};
+        if (auto whole = reader.finish("a call to hand leadership over"); !whole)
+          return respond(fail(std::move(whole).error()));
+        context->server.log_request(caller, "hand leadership over");
+        context->raft.leadership_transfer(to.value.empty() ? std::nullopt : std::optional{to})
+            .then([respond = std::move(respond)](Result<void> done) mutable {
+              if (!done) return respond(fail(std::move(done).error()));
+              respond(SharedBytes{});
+            });
+      });
 }
 
 }  // namespace

@@ -22,6 +22,14 @@ Failure replaced(const char* what) {
                                  " s, or the leadership has changed; begin again");
 }
 
+/// For the log. Empty: the call needs no line.
+std::string_view request_of(CallKind kind) {
+  if (kind == CallKind::backup) return "take a backup";
+  if (kind == CallKind::restore || kind == CallKind::restore_and_reset_time)
+    return "restore a backup";
+  return {};
+}
+
 class PiecesSource final : public ByteSource {
  public:
   explicit PiecesSource(std::vector<SharedBytes> pieces) : pieces_(std::move(pieces)) {}
@@ -81,8 +89,11 @@ BackupService::BackupService(std::shared_ptr<Runtime> runtime, Raft& raft,
 
 void BackupService::serve(CallServer& server) {
   const auto on = [&server, weak = weak_from_this()](CallKind kind, auto handle) {
-    server.on(static_cast<std::uint8_t>(kind),
-              [weak, handle](const CallHello&, const SharedBytes& body, CallRespond respond) {
+    server.on(number_of(kind),
+              [&server, weak, kind, handle](const CallHello& caller, const SharedBytes& body,
+                                            CallRespond respond) {
+                if (const std::string_view request = request_of(kind); !request.empty())
+                  server.log_request(caller, request);
                 if (const auto self = weak.lock()) return handle(*self, body, std::move(respond));
                 respond(refused(Errc::shutdown, "this server stops"));
               });

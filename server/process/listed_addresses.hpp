@@ -27,6 +27,7 @@ class ListedAddresses final : public StreamLayer {
   ServerAddress local_address() const override { return port_->local_address(); }
   std::unique_ptr<Dialing> dial(const ServerAddress& address, Duration limit,
                                 Fn<void(Result<std::unique_ptr<Stream>>)> done) override;
+  void admit_members(const ConfigurationAt& latest) override { port_->admit_members(latest); }
 
  private:
   struct Moved {

@@ -80,6 +80,12 @@ Result<void> set_peer_listen(Settings& settings, std::string_view value) {
   return {};
 }
 
+Result<void> set_moved_from(Settings& settings, std::string_view value) {
+  if (value.empty()) return {};
+  PROA_TRY(settings.moved_from, parse_address(value));
+  return {};
+}
+
 /// For a setting that protects the server. A variable that is not set gives an empty value.
 Result<void> check_not_empty(std::string_view value, const std::string& wanted) {
   if (!value.empty()) return {};
@@ -89,6 +95,12 @@ Result<void> check_not_empty(std::string_view value, const std::string& wanted) 
 Result<void> set_tls(Settings& settings, std::string_view value) {
   PROA_TRY(check_not_empty(value, "the directory with the certificates"));
   settings.tls = value;
+  return {};
+}
+
+Result<void> set_client_tls(Settings& settings, std::string_view value) {
+  PROA_TRY(check_not_empty(value, "the directory with the certificate"));
+  settings.client_tls = value;
   return {};
 }
 
@@ -177,12 +189,16 @@ Result<bool> parse_switch(std::string_view value) {
       {{"true", true}, {"yes", true}, {"1", true}, {"false", false}, {"no", false}, {"0", false}}};
   std::string word{value};
   std::ranges::transform(word, word.begin(), in_lower_case);
-  return one_of(kWords, word);
+  return one_of(kWords, word.empty() ? "false" : word);
 }
 
 Result<void> set_trust_network(Settings& settings, std::string_view value) {
-  if (value.empty()) return {};
   PROA_TRY(settings.trust_network, parse_switch(value));
+  return {};
+}
+
+Result<void> set_tls_optional(Settings& settings, std::string_view value) {
+  PROA_TRY(settings.tls_optional, parse_switch(value));
   return {};
 }
 
@@ -231,6 +247,9 @@ constexpr auto kSettings = std::to_array<Setting>({
      "environment or a file (none: only clients of this machine are served)",
      set_password},
     {"password_file", "FILE", "file with the password of Redis clients", set_password_file},
+    {"client_tls", "DIR",
+     "encrypt connections of Redis clients (rediss://), with tls.crt and tls.key of this directory",
+     set_client_tls},
     {"memory_limit", "SIZE",
      "refuse commands whose data would exceed this, for example 512mb, or off (about 40 % of the "
      "memory of the container or machine)",
@@ -240,13 +259,19 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"http", "HOST:PORT", "address for metrics and health checks over HTTP (none)", set_http},
     {"peer_listen", "HOST:PORT", "address to listen on for other servers (as in --cluster)",
      set_peer_listen},
+    {"moved_from", "HOST:PORT",
+     "the address that this server had before; needed for its first start at a new one",
+     set_moved_from},
     {"tls", "DIR",
      "encrypt connections with other servers, with ca.crt, tls.crt and tls.key of this directory "
      "(proa tls init makes them)",
      set_tls},
     {"tls_name", "NAME",
-     "name that the certificates of all servers have (the host of their address in --cluster)",
+     "name that the certificates of all servers have; each one with it gives access (none: only "
+     "those of members do)",
      set_tls_name},
+    {"tls_optional", "", "with --tls, also talk without TLS, while a running cluster changes to it",
+     set_tls_optional},
     {"trust_network", "",
      "serve other machines without TLS and without a password; all that reach a port can then read "
      "and change the data",
@@ -323,6 +348,9 @@ Result<void> check_whole(const Settings& settings) {
     return invalid(
         "--tls-name has no meaning without --tls; name the directory with certificates, or give an "
         "empty --tls-name");
+  if (settings.tls_optional && settings.tls.empty())
+    return invalid(
+        "--tls-optional has no meaning without --tls; name the directory with certificates");
   if (settings.election < settings.heartbeat) {
     return invalid("--election " + proa::to_string(settings.election) +
                    " is shorter than --heartbeat " + proa::to_string(settings.heartbeat) +
@@ -337,6 +365,7 @@ std::optional<TlsOptions> Settings::tls_options() const {
   if (tls.empty()) return {};
   TlsOptions options = tls_files_in(tls);
   options.server_name = tls_name;
+  options.is_optional = tls_optional;
   return options;
 }
 

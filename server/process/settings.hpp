@@ -24,8 +24,11 @@ struct Settings {
   std::string listen = "127.0.0.1:7400";  ///< for Redis clients
   std::string http = {};                  ///< for metrics and health checks; empty: none
   std::string peer_listen = {};           ///< for other servers; empty: as in `cluster`
+  std::string moved_from = {};            ///< the address that the data directory had before
   std::string tls = {};                   ///< directory with certificates; empty: no encryption
   std::string tls_name = {};              ///< TlsOptions::server_name
+  bool tls_optional = false;              ///< TlsOptions::is_optional
+  std::string client_tls = {};            ///< as `tls`, for Redis clients
   std::string password = {};              ///< of Redis clients; empty: none. Never print it.
   bool trust_network = false;             ///< other machines need no TLS and no password
   Duration heartbeat = std::chrono::milliseconds{500};

@@ -13,7 +13,7 @@
 namespace proa::server {
 namespace {
 
-constexpr std::size_t kFileBytesMax = std::size_t{1} << 20;
+constexpr std::size_t kTextBytesMax = std::size_t{1} << 20;
 constexpr const char* kQuoteAdvice = " is not a string; write it between single quotes";
 
 Failure invalid_file(std::string detail) {
@@ -87,7 +87,7 @@ Result<std::string> read_text(const std::string& path, const std::string& kind) 
   std::size_t count = 0;
   while (file != nullptr && (count = std::fread(buffer.data(), 1, buffer.size(), file.get())) > 0) {
     text.append(buffer.data(), count);
-    if (text.size() > kFileBytesMax) return invalid_file(path + " is too large for a " + kind);
+    if (text.size() > kTextBytesMax) return invalid_file(path + " is too large for a " + kind);
   }
   if (file == nullptr || std::ferror(file.get()) != 0) {
     return refused(Errc::io_error, "cannot read the " + kind + " " + path + ": " +

@@ -39,7 +39,7 @@ TEST(Settings, AFlagWinsOverTheEnvironmentAndTheEnvironmentOverTheFile) {
 TEST(Settings, AnEmptyValueNeverTurnsAProtectionOff) {
   EXPECT_THAT(make_settings(good(), {{"tls", ""}}, {{"tls", "/tls"}}).error().detail,
               HasSubstr("PROA_TLS: it is empty"));
-  for (const char* const key : {"tls", "password", "password_file"})
+  for (const char* const key : {"tls", "client_tls", "password", "password_file"})
     EXPECT_THAT(refusal_of(key, ""), HasSubstr("it is empty")) << key;
 }
 

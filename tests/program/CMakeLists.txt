@@ -1,7 +1,7 @@
 # Processes of the program, used as by people and scripts. Each file is one test; the long ones come first.
 if(TARGET proa)
   find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
-  set(topics network membership administration commands recovery replacement tls demo backup
+  set(topics network membership administration commands recovery replacement tls access demo backup
              alerts blocked_files bootstrap command_line connection damaged_log damaged_snapshot
              failing_disk full_disk http newer_command refused_starts signals slow_disk unusual_disk)
   if(TARGET PkgConfig::proa_jemalloc)
