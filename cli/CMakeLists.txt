@@ -8,7 +8,7 @@ proa_library(cli
   DEPS    base model port transport node runtime server_admin server_redis server_process
   SOURCES backup_command.cpp backup_file.cpp cluster_options.cpp demo_command.cpp leader_command.cpp
           member_command.cpp program.cpp recover_command.cpp serve_command.cpp service_manager.cpp
-          status_command.cpp tls_command.cpp version_command.cpp
+          status_command.cpp tls_command.cpp verify_command.cpp version_command.cpp
           client/admin_client.cpp client/cluster_view.cpp client/redis_client.cpp
           demo/child_process.cpp demo/demo_cluster.cpp demo/demo_keys.cpp demo/demo_load.cpp
           demo/demo_script.cpp demo/demo_signals.cpp

@@ -18,6 +18,7 @@ void add_serve(CLI::App& app, Run& run);
 void add_version(CLI::App& app, Run& run);
 void add_demo(CLI::App& app, Run& run);
 void add_status(CLI::App& app, Run& run);
+void add_verify(CLI::App& app, Run& run);
 void add_member(CLI::App& app, Run& run);
 void add_recover(CLI::App& app, Run& run);
 void add_leader(CLI::App& app, Run& run);

@@ -48,6 +48,7 @@ int run_program(int argc, char** argv) {
   add_demo(app, run);
   add_serve(app, run);
   add_status(app, run);
+  add_verify(app, run);
   add_member(app, run);
   add_recover(app, run);
   add_leader(app, run);

@@ -21,13 +21,39 @@ std::string_view verdict(const ClusterView& view) {
   if (!view.leader) return "NO LEADER";
   const bool all = std::ranges::all_of(view.members, &MemberView::takes_part) &&
                    std::ranges::none_of(view.members, &MemberView::is_full) &&
-                   std::ranges::none_of(view.members, &MemberView::is_lost);
+                   std::ranges::none_of(view.members, &MemberView::is_lost) &&
+                   std::ranges::none_of(view.members, &MemberView::repairs);
   return all ? "HEALTHY" : "DEGRADED";
 }
 
 std::uint64_t lag_of(const ClusterView& view, const MemberView& member) {
   const std::uint64_t applied = member.status->raft.applied_index.value;
   return view.commit_index.value - std::min(view.commit_index.value, applied);
+}
+
+std::uint64_t level_of(const ClusterView& view) {
+  std::uint64_t level = 1;
+  for (const MemberView& member : view.members)
+    if (member.status) level = std::max(level, member.status->raft.level);
+  return level;
+}
+
+/// What the cluster cannot do yet, and because of which members.
+void print_older_members(const ClusterView& view) {
+  std::uint64_t newest = 0;
+  for (const MemberView& member : view.members)
+    if (member.status) newest = std::max(newest, member.status->level);
+  for (const MemberView& member : view.members) {
+    if (!member.status || member.status->phase != server::ServerStatus::Phase::running) continue;
+    const std::uint64_t level = member.status->level;
+    if (level == 0) {
+      line(name_of(member.server) + " runs an older version, which takes no part in digests, " +
+           "repairs and the time of the cluster; upgrade it");
+    } else if (level < newest) {
+      line(name_of(member.server) + " keeps the cluster at level " + std::to_string(level) +
+           "; upgrade it");
+    }
+  }
 }
 
 std::string_view role_of(const MemberView& member) {
@@ -48,7 +74,8 @@ std::string_view role_of(const MemberView& member) {
 std::string state_of(const MemberView& member) {
   if (member.is_displaced) return "displaced";
   if (!member.status) return "unreachable";
-  if (member.has_diverged) return "diverged";
+  if (member.has_diverged || member.status->raft.repair == Repair::diverged) return "diverged";
+  if (member.repairs()) return "repairing";
   if (member.is_behind) return "behind";
   if (member.status->id != member.server.id) return "replaced";
   if (member.is_lost()) return "lost";
@@ -91,6 +118,8 @@ json::object json_of(const ClusterView& view, const MemberView& member) {
   const Status& raft = member.status->raft;
   object["role"] = std::string{role_of(member)};
   object["version"] = member.status->version;
+  object["level"] = std::max<std::uint64_t>(member.status->level, 1);
+  object["repair"] = to_string(raft.repair);
   object["client_address"] = member.status->client_address;
   object["term"] = raft.term.value;
   object["lag"] = lag_of(view, member);
@@ -110,6 +139,7 @@ void print_json(const ClusterView& view) {
     servers.push_back(json_of(view, member));
   json::object cluster{{"verdict", verdict(view)},
                        {"term", view.term.value},
+                       {"level", level_of(view)},
                        {"voters", view.voters()},
                        {"voters_reached", view.voters_reached()},
                        {"quorum", view.has_quorum()},
@@ -153,6 +183,7 @@ void print_status(const ClusterView& view) {
   std::string text = table(rows);
   text.pop_back();
   line(text);
+  print_older_members(view);
 }
 
 void add_status(CLI::App& app, Run& run) {

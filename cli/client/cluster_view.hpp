@@ -20,6 +20,7 @@ struct MemberView {
 
   bool has_own_data() const { return status && status->id == server.id && !has_diverged; }
   bool is_full() const { return status && status->waits_for == server::kDiskSpace; }
+  bool repairs() const { return status && status->raft.repair >= Repair::log; }
   bool is_lost() const { return status && status->waits_for == server::kDataDirectory; }
   /// Whether this member answers, with its own data, runs Raft and keeps up.
   bool takes_part() const {

@@ -79,6 +79,14 @@ groups:
           summary: "The data directory of {{ $labels.instance }} is deleted, moved or replaced"
           description: The server stops when it needs another file. Take a backup now, then replace it.
 
+      # After a repair at the start the counter was never 0, so increase() would miss it.
+      - alert: ProaServerRepairs
+        expr: (proa_repairs_total > 0 unless proa_repairs_total == proa_repairs_total offset 10m) or proa_repairing == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} had damaged or diverged data, and gets it from the leader"
+          description: Its log has the cause. Check the disk and the memory of that machine.
+
       # Prometheus scrapes the servers at different moments, so the commit index must be the older value.
       # It is that of a recent leader: a server that has diverged may have a higher one.
       - alert: ProaServerLags

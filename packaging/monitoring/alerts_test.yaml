@@ -141,6 +141,18 @@ tests:
           - {labels: '{alertname="ProaDataLost", instance="n2"}', value: 1}
       - {expr: ALERTS, eval_time: 15m, exp_samples: []}
 
+  - name: A repair that has ended between two scrapes is named for a while
+    interval: 15s
+    input_series:
+      - {series: 'proa_repairs_total{job="proa", instance="n1"}', values: 0x65}
+      - {series: 'proa_repairs_total{job="proa", instance="n2"}', values: 1x65}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="ProaServerRepairs", instance="n2"}', value: 1}
+      - {expr: ALERTS, eval_time: 15m, exp_samples: []}
+
   - name: Only the server of an interrupted restore is named
     interval: 15s
     input_series:

@@ -12,12 +12,12 @@ enum Gauge : std::uint8_t {
   last_index,
   commit_index,
   applied_index,
-  repairs,
+  repairing,
   diverged
 };
 constexpr std::array kGauges{metric::kLeads,     metric::kKnowsLeader, metric::kTerm,
                              metric::kLastIndex, metric::kCommitIndex, metric::kAppliedIndex,
-                             metric::kRepairs,   metric::kDiverged};
+                             metric::kRepairing, metric::kDiverged};
 
 std::string_view counter_of(core::Role role) {
   switch (role) {
@@ -66,7 +66,9 @@ void StateMetrics::on_turn_end(const core::View& view, LogIndex applied) {
   set(last_index, view.last_log.index.value);
   set(commit_index, view.commit_index.value);
   set(applied_index, applied.value);
-  set(repairs, view.repair != Repair::none ? 1 : 0);
+  const std::uint64_t repairs = view.repair >= Repair::log ? 1 : 0;
+  if (reported_[repairing] != repairs) metrics_->increment(metric::kRepairs, metric_value(repairs));
+  set(repairing, repairs);
   set(diverged, view.repair == Repair::diverged ? 1 : 0);
   if (revision_ == view.configurations_revision) return;
   revision_ = view.configurations_revision;

@@ -28,7 +28,8 @@ ServerStatus status_of(const ServerInfo& info, const Status& raft, Instant now) 
                       .version = info.version,
                       .phase = ServerStatus::Phase::running,
                       .client_address = info.client_address,
-                      .raft = raft};
+                      .raft = raft,
+                      .level = kLevel};
   if (info.logs != nullptr && info.logs->is_full()) status.waits_for = kDiskSpace;
   if (info.is_data_lost && info.is_data_lost()) status.waits_for = kDataDirectory;
   if (raft.last_contact) {
@@ -138,6 +139,9 @@ void answer_changes(const std::shared_ptr<Context>& context) {
                   context->server.log_request(caller, "demote the server " + id.value);
                   return context->raft.demote_voter(std::move(id), based_on, rule);
                 });
+  answer_change(context, CallKind::verify, [context](const CallHello&, CallReader&) -> Begun {
+    return context->raft.verify_state();
+  });
 }
 
 void answer_transfer(const std::shared_ptr<Context>& context) {

@@ -26,6 +26,7 @@ enum class CallKind : std::uint8_t {
   restore_piece = 13,
   /// As restore; the leader moves the time of the log in the backup back to its own clock.
   restore_and_reset_time = 14,
+  verify = 16,  ///< () -> index of the entry at which all servers compute their digests
 };
 
 constexpr std::uint8_t number_of(CallKind kind) { return static_cast<std::uint8_t>(kind); }

@@ -114,6 +114,8 @@ SharedBytes encode(const ServerStatus& status) {
   writer.u64(status.contact_milliseconds.value_or(0));
   encode(status.raft, writer);
   writer.u64(status.raft.cluster.value);
+  writer.u64(status.level).u64(status.raft.level).u8(static_cast<std::uint8_t>(status.raft.repair));
+  writer.u64(status.raft.digest.index.value).u64(status.raft.digest.value);
   return writer.take();
 }
 
@@ -131,6 +133,13 @@ Result<ServerStatus> decode_status(ByteView bytes) {
   if (has_contact) status.contact_milliseconds = contact;
   status.raft = decode_raft_status(reader, known);
   status.raft.cluster = {reader.u64()};
+  if (!reader.at_end()) {
+    status.level = reader.u64();
+    status.raft.level = reader.u64();
+    status.raft.repair = enumerator(reader, Repair::diverged, known);
+    status.raft.digest.index = {reader.u64()};
+    status.raft.digest.value = reader.u64();
+  }
   PROA_TRY(reader.finish("a status"));
   if (!known) return unknown_value("a status");
   return status;

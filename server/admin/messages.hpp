@@ -38,6 +38,9 @@ constexpr std::string_view kDiskSpace = "space on its disk";
 /// The same while its data directory is deleted, moved or replaced.
 constexpr std::string_view kDataDirectory = "its data directory";
 
+/// Config::level of this program.
+constexpr std::uint64_t kLevel = 1;
+
 /// What `proa status` shows of one server.
 struct ServerStatus {
   enum class Phase : std::uint8_t { bootstrapping, running };
@@ -50,6 +53,8 @@ struct ServerStatus {
   std::string client_address = {};  ///< where Redis clients connect
   Status raft = {};                 ///< of running; `last_contact` is not sent
   std::optional<std::uint64_t> contact_milliseconds = {};  ///< since `last_contact`
+  /// Config::level of the server. 0: it tells no level, digest or repair, as an older version.
+  std::uint64_t level = 0;
 };
 
 SharedBytes encode(const ServerStatus& status);

@@ -47,6 +47,7 @@ void Readiness::check(Done done) {
   if (raft_ == nullptr) return done(missing("log opened", startup_()));
   const Status status = raft_->status();
   if (status.role == Role::shutdown) return done(missing("log opened", "this server stops"));
+  if (status.repair >= Repair::log) return done(missing("caught up", describe(status.repair)));
   if (!status.latest_configuration.configuration.is_member(self_)) {
     return done(
         missing("in the configuration", self_.value + " was not added yet, or was removed"));
