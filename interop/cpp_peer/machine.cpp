@@ -25,6 +25,7 @@ class Image final : public Fsm::Snapshot {
  public:
   explicit Image(std::string bytes) : bytes_(std::move(bytes)) {}
   Result<void> write_to(SnapshotSink& sink) override { return sink.write(view_of(bytes_)); }
+  bool is_copy() const override { return true; }
 
  private:
   std::string bytes_;

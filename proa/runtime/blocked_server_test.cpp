@@ -148,14 +148,15 @@ class ABlockedSnapshot : public ABlockedServer {
   std::shared_ptr<Fsm> new_fsm() override { return std::make_shared<GatedSnapshots>(fsm_); }
 };
 
-TEST_F(ABlockedSnapshot, DelaysNoCommandAfterItsFirstWrite) {
+TEST_F(ABlockedSnapshot, ThatIsNoCopyDelaysCommandsUntilItIsWritten) {
   fsm_.close();
   auto taken = raft_->snapshot();
   fsm_.wait_until_blocked();
-  EXPECT_TRUE(apply().get());
+  auto waiting = apply();
+  EXPECT_FALSE(raft_->barrier().within(std::chrono::milliseconds{100}).get());
   fsm_.open();
+  EXPECT_TRUE(std::move(waiting).get());
   EXPECT_TRUE(std::move(taken).get());
-  EXPECT_TRUE(fsm_.opened_in_time()) << "the command waited for the whole snapshot";
 }
 
 }  // namespace

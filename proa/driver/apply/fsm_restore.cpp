@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <string>
 #include <vector>
 
 #include "proa/base/detail/noted_exception.hpp"
@@ -11,15 +12,17 @@
 namespace proa::driver {
 namespace {
 
-/// Holds a state in memory. Keeps at most `bytes_max`, except in the first write.
+/// Holds a state in memory. Refuses more than `bytes_max`.
 class KeptState final : public SnapshotSink, public ByteSource {
  public:
   explicit KeptState(std::size_t bytes_max) : bytes_max_(bytes_max) {}
-  bool is_whole() const { return is_whole_; }
 
   Result<void> write(ByteView bytes) override {
-    if (!bytes_.empty() && bytes_.size() + bytes.size() > bytes_max_) is_whole_ = false;
-    if (is_whole_) bytes_.insert(bytes_.end(), bytes.begin(), bytes.end());
+    if (bytes.size() > bytes_max_ - bytes_.size()) {
+      return fail(Errc::io_error, "it has more than " + std::to_string(bytes_max_) +
+                                      " bytes, and its snapshot does not say is_copy()");
+    }
+    bytes_.insert(bytes_.end(), bytes.begin(), bytes.end());
     return {};
   }
   Result<void> close() override { return {}; }
@@ -35,7 +38,6 @@ class KeptState final : public SnapshotSink, public ByteSource {
 
  private:
   std::size_t bytes_max_;
-  bool is_whole_ = true;
   std::string id_ = "kept";
   std::vector<std::byte> bytes_;
   std::size_t read_ = 0;
@@ -47,18 +49,14 @@ struct StateBefore {
   KeptState kept{SIZE_MAX};
 };
 
-/// A view that writes once may refer to the state itself, so it is written now. One that writes
-/// several times must not (Fsm::Snapshot::write_to), so a large one need not stay in memory.
+/// A view that is no copy may refer to the state itself, so it is written now.
 Result<StateBefore> state_of(Fsm& fsm) {
-  constexpr std::size_t kKeptBytesMax = std::size_t{16} << 20;
+  constexpr std::size_t kKeptBytesMax = std::size_t{256} << 20;
   PROA_TRY(std::unique_ptr<Fsm::Snapshot> view, fsm.snapshot());
   if (view->is_copy()) return StateBefore{.view = std::move(view)};
   KeptState kept{kKeptBytesMax};
   PROA_TRY(write_snapshot(*view, kept));
-  if (kept.is_whole()) return StateBefore{.kept = std::move(kept)};
-  view.reset();
-  PROA_TRY(view, fsm.snapshot());
-  return StateBefore{.view = std::move(view)};
+  return StateBefore{.kept = std::move(kept)};
 }
 
 Result<void> put_back(Fsm& fsm, StateBefore& before, LogIndex applied) {

@@ -10,19 +10,18 @@
 namespace proa::driver {
 namespace {
 
-/// Replaces its state before it notices that a snapshot is `bad`. Its view refers to the state and
-/// writes it once, or holds a copy and writes it in halves.
+/// Replaces its state before it notices that a snapshot is `bad`. Its view refers to the state, and
+/// writes it once or in halves.
 struct RefusingFsm final : Fsm {
   struct View final : Snapshot {
-    explicit View(const RefusingFsm& of) : fsm(of), copy(of.text) {}
+    explicit View(const RefusingFsm& of) : fsm(of) {}
     Result<void> write_to(SnapshotSink& sink) override {
       if (!fsm.writes_halves) return sink.write(view_of(fsm.text));
-      PROA_TRY(sink.write(view_of(copy).first(copy.size() / 2)));
+      PROA_TRY(sink.write(view_of(fsm.text).first(fsm.text.size() / 2)));
       if (fsm.cancels) return sink.cancel();
-      return sink.write(view_of(copy).subspan(copy.size() / 2));
+      return sink.write(view_of(fsm.text).subspan(fsm.text.size() / 2));
     }
     const RefusingFsm& fsm;
-    std::string copy;
   };
   void apply(std::span<const Committed>, Responses&) override {}
   Result<std::unique_ptr<Snapshot>> snapshot() override { return std::make_unique<View>(*this); }
@@ -54,7 +53,7 @@ struct ARefusedSnapshot : ::testing::Test {
   std::string id;
 };
 
-TEST_F(ARefusedSnapshot, LeavesTheStateAlsoIfAViewThatWritesOnceRefersToIt) {
+TEST_F(ARefusedSnapshot, LeavesTheStateAlsoIfTheViewRefersToIt) {
   for (const std::size_t bytes : {10U, 17U << 20}) {
     for (const bool writes_halves : {false, true}) {
       RefusingFsm fsm;
