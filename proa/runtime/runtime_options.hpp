@@ -14,7 +14,9 @@ namespace proa {
 /// WalOptions::segment_bytes and Config::snapshot_threshold_bytes. Give open_storage the same
 /// PosixFileSystem for all, with disk_storage_options(), so that they share buffers of 2 MiB.
 struct RuntimeOptions {
-  std::shared_ptr<Logger> logger = {};  ///< nullptr: no log
+  /// nullptr: the runtime logs nothing, and a node without Config::logger writes its warnings to
+  /// standard error.
+  std::shared_ptr<Logger> logger = {};
   /// Threads for all lanes of this runtime, started when they are needed. If so many calls of state
   /// machines or stores are slow at once, the other nodes cannot write and lose their leadership.
   /// One node makes up to five calls at once. Half of the threads may write or receive snapshots.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "proa/base/assert.hpp"
+#include "proa/runtime/file_logger.hpp"
 #include "proa/runtime/os/clock.hpp"
 
 namespace proa::detail {
@@ -54,8 +55,9 @@ LoopRuntime::LoopRuntime(const RuntimeOptions& options, LoopTakeover* takeover)
     : context_{.logger = options.logger ? options.logger : std::make_shared<NullLogger>(),
                .names = std::make_unique<HostResolver>(loop()),
                .sockets = std::make_shared<SocketEvents>()},
-      loop_checked_after_(kStallsPerCheck * std::clamp<Duration>(options.stall_reported_after,
-                                                                 kStallMin, kStallMax)) {
+      loop_checked_after_(kStallsPerCheck *
+                          std::clamp<Duration>(options.stall_reported_after, kStallMin, kStallMax)),
+      has_logger_(options.logger != nullptr) {
   watchdog_ = std::make_unique<Watchdog>(context_.logger, options.stall_reported_after);
   turns_ = watchdog_->watch("the loop");
   lanes_ = std::make_unique<LanePool>(*this, std::max<std::size_t>(options.lane_threads_max, 1),
@@ -71,6 +73,13 @@ void LoopRuntime::end_threads() {
 Instant LoopRuntime::now() const { return boot_time(); }
 WallTime LoopRuntime::wall_clock() const { return wall_time(); }
 std::uint64_t LoopRuntime::seed() { return system_seed(); }
+
+std::shared_ptr<Logger> LoopRuntime::logger() const {
+  if (has_logger_) return context_.logger;
+  Result<std::shared_ptr<Logger>> to_stderr = make_logger({.level = LogLevel::warn});
+  PROA_ASSERT(to_stderr.has_value());  // only opening a file fails
+  return *std::move(to_stderr);
+}
 
 std::unique_ptr<LaneExecutor> LoopRuntime::make_lane(Lane lane) {
   return lanes_->make_lane(lane, watchdog_->watch(name_of(lane)));

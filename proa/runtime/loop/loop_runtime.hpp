@@ -31,6 +31,7 @@ class LoopRuntime : public AsioRuntime,
   void at_input_end(Fn<void()> task) override;
   void at_turn_end(Fn<void()> task) override;
   std::uint64_t seed() override;
+  std::shared_ptr<Logger> logger() const override;
   AsioContext& context() override { return context_; }
 
   /// Queues the tasks of a lane in this order. True: the caller must call wake_loop().
@@ -61,6 +62,7 @@ class LoopRuntime : public AsioRuntime,
 
   AsioContext context_;
   const Duration loop_checked_after_;
+  const bool has_logger_;
 };
 
 }  // namespace proa::detail
