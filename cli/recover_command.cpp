@@ -6,6 +6,7 @@
 #include "cli/terminal/output.hpp"
 #include "proa/base/host_port.hpp"
 #include "proa/runtime/disk_storage.hpp"
+#include "server/process/recovered_cluster.hpp"
 #include "server/process/recovery.hpp"
 
 namespace proa::cli {
@@ -207,6 +208,8 @@ Exit recover(const RecoverOptions& options) {
   if (const auto done = recovery->run(*members, std::make_shared<Warnings>()); !done)
     return report(done.error());
   line("recovered; start it with proa serve as before, with any new addresses in --cluster");
+  if (const Server& first = server::first_recovered(*members); first.id != recovery->id())
+    line("it waits until " + first.id.value + " is recovered and runs");
   return Exit::ok;
 }
 

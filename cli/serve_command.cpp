@@ -81,12 +81,11 @@ class ServeCommand {
 
   Exit run() {
     await_signal();
-    if (process_.needs_bootstrap()) {
+    if (process_.needs_first_start()) {
       catch_stop_signals();
-      const auto begun =
-          process_.bootstrap([this, context = context_](Result<server::BootstrapResult> result) {
-            post(*context, [this, result = std::move(result)] { on_bootstrap(result); });
-          });
+      const auto begun = process_.first_start([this, context = context_](Result<void> result) {
+        post(*context, [this, result = std::move(result)] { on_first_start(result); });
+      });
       if (!begun) return report(begun.error());
     } else {
       start_raft();
@@ -121,14 +120,14 @@ class ServeCommand {
     });
   }
 
-  void on_bootstrap(const Result<server::BootstrapResult>& result) {
+  void on_first_start(const Result<void>& result) {
     if (is_stopping_) return;
     if (!result) return end(report(result.error()));
     start_raft();
   }
 
   Result<void> run_process() {
-    const EndAtOnce on_a_signal;  // also after a bootstrap, which catches the signals
+    const EndAtOnce on_a_signal;  // also after a first start, which catches the signals
     return process_.run([this, context = context_](Error why) {
       post(*context, [this, why = std::move(why)] { on_failure(why); });
     });
@@ -280,12 +279,22 @@ void add_serve(CLI::App& app, Run& run) {
         },
         std::string{setting.summary});
     option->type_name(std::string{setting.value})->take_last();
+    if (setting.value.empty()) option->expected(0);  // CLI11 gives "true", or the text after "="
     if (setting.summary.empty()) option->group("");
   }
-  command->add_option("--config", *file, "TOML file with settings")
-      ->type_name("FILE")
-      ->envname("PROA_CONFIG");
-  command->callback([&run, flags, file] { run = [=] { return serve_with(*flags, *file); }; });
+  const CLI::Option* const config =
+      command->add_option("--config", *file, "TOML file with settings")
+          ->type_name("FILE")
+          ->envname("PROA_CONFIG");
+  command->callback([&run, flags, file, config] {
+    // CLI11 skips an empty variable.
+    const bool is_given = config->count() > 0 || std::getenv("PROA_CONFIG") != nullptr;
+    run = [=] {
+      if (!is_given || !file->empty()) return serve_with(*flags, *file);
+      return report(Exit::usage, "--config or PROA_CONFIG is empty",
+                    "name the settings file, or remove the setting to run without one");
+    };
+  });
 }
 
 }  // namespace proa::cli

@@ -28,7 +28,7 @@ endif()
 list(JOIN proa_packages_needed " " proa_packages_needed)
 list(JOIN proa_libraries_needed " " proa_libraries_needed)
 
-set(proa_parts base model port core wire store transport driver node runtime)
+set(proa_parts base model port core wire store transport driver node founding runtime)
 
 file(STRINGS cmake/installed_headers.txt headers)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/installed_headers.txt)

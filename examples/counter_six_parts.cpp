@@ -1,4 +1,4 @@
-// The counter without proa::open: this program creates the six parts that Raft::create takes. It
+// The counter without proa::open: this program creates the six parts of a server. It
 // reads numbers from standard input and prints the total after each, or the address of the leader.
 #include <iostream>
 #include <proa/raft.hpp>
@@ -17,6 +17,7 @@ struct Counter : proa::Fsm {
   proa::Result<std::unique_ptr<Snapshot>> snapshot() override {
     struct Copy : Snapshot {
       explicit Copy(std::int64_t value) : total(value) {}
+      bool is_copy() const override { return true; }
       proa::Result<void> write_to(proa::SnapshotSink& sink) override {
         return sink.write(proa::bytes_of(total));
       }
@@ -48,13 +49,12 @@ proa::Result<std::unique_ptr<proa::Raft>> start(const proa::OpenOptions& options
   PROA_TRY(auto transport, proa::tcp_transport(runtime, {.tcp = tcp, .tls = options.tls}));
   PROA_TRY(const auto storage, proa::open_storage(options.directory));
 
-  const proa::Stores stores{*storage.logs, *storage.stable, *storage.snapshots};
-  PROA_TRY(const bool has_state, proa::has_existing_state(stores));
-  if (!has_state && !options.joins) {
-    PROA_TRY(proa::bootstrap_cluster(config, stores, options.cluster));
-  }
-  return proa::Raft::create(config, std::make_shared<Counter>(), storage.logs, storage.stable,
-                            storage.snapshots, transport);
+  return proa::open_parts(options, {.config = config,
+                                    .fsm = std::make_shared<Counter>(),
+                                    .logs = storage.logs,
+                                    .stable = storage.stable,
+                                    .snapshots = storage.snapshots,
+                                    .transport = transport});
 }
 
 int main(int argc, char** argv) {

@@ -52,9 +52,10 @@ class Counters(Case):
 
     def test_the_short_program_runs_with_two_others_and_prints_the_leader(self):
         addresses = free_addresses(3)
-        self.start(SIX_PARTS, addresses, NAMES[1:])
-        leader, total = self.add_somewhere(7)
-        self.assertEqual(total, 7)
+        self.start(SIX_PARTS, addresses, NAMES)
+        self.assertEqual(self.add_somewhere(7)[1], 7)
+        self.servers.pop("n1").kill()
+        leader, _ = self.add_somewhere(0)
         done = self.run_counter(self.arguments("n1", addresses))
         if done.returncode == 0:  # it has become the leader
             self.assertEqual(done.stdout.strip(), "8")
@@ -62,20 +63,12 @@ class Counters(Case):
             self.assertIn(addresses[NAMES.index(leader)], done.stderr)
 
     def test_a_counter_that_ran_alone_keeps_its_total_when_two_others_are_listed(self):
-        for total in ("1", "2"):
-            self.assertEqual(self.run_counter(self.arguments("n1", free_addresses(1))).stdout.strip(),
-                             total)
         addresses = free_addresses(3)
-        self.start(SIX_PARTS, addresses, ["n1"])
-        self.assertEqual(self.add_somewhere(1), ("n1", 3))
-        self.start(SIX_PARTS, addresses, NAMES[1:])
+        self.assertEqual(self.run_counter(self.arguments("n1", addresses[:1])).stdout.strip(), "1")
+        self.start(SIX_PARTS, addresses, NAMES)
+        self.assertEqual(self.add_somewhere(1), ("n1", 2))
         for name in NAMES[1:]:
-            answer = ""
-            while "belongs to another cluster" not in answer:
-                answer = self.servers[name].ask(1)
-                self.assertTrue(answer.startswith("not_leader"), answer)
-            self.assertIn(f"n1 at {addresses[0]}", answer)
-        self.assertEqual(self.add_somewhere(1), ("n1", 4))
+            self.assertRegex(self.servers[name].ask(1), "^not_leader")
 
     def test_a_mistake_on_the_command_line_is_reported_and_creates_no_files(self):
         for arguments in (["--nmae", "n1"], ["--name"], ["--cluster", "n1"],

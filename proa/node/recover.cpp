@@ -7,11 +7,15 @@
 #include "proa/core/term_index.hpp"
 #include "proa/driver/apply/fsm_snapshot.hpp"
 #include "proa/driver/log/hard_state.hpp"
+#include "proa/driver/log/read_entries.hpp"
+#include "proa/driver/rounds/cluster_clock.hpp"
 #include "proa/driver/turn/log.hpp"
 #include "proa/model/replaced_log.hpp"
 #include "proa/node/detail/find_cluster.hpp"
 #include "proa/node/detail/fsm_guard.hpp"
 #include "proa/node/detail/restore_newest.hpp"
+#include "proa/node/detail/stored_level.hpp"
+#include "proa/node/stored_configuration.hpp"
 
 namespace proa {
 namespace {
@@ -63,15 +67,40 @@ Result<ClusterId> cluster_in(const std::optional<SnapshotMeta>& snapshot, Stores
   return named ? named->cluster : ClusterId{};
 }
 
+/// The time of the log must not go back after a recovery.
+Result<std::uint64_t> log_time_in(const std::optional<SnapshotMeta>& snapshot, Stores stores,
+                                  const LogSummary& log) {
+  const std::uint64_t before = snapshot ? snapshot->log_time : 0;
+  const LogIndex last = last_of(log, snapshot).index;
+  if (snapshot && last <= snapshot->last.index) return before;
+  if (!log.log.entries.contains(last)) return before;
+  PROA_TRY(const EntryView entries, driver::read_entries(stores.logs, {last, last}, 1));
+  return std::max(before, driver::unix_nanoseconds(entries.back().appended_at));
+}
+
 /// No leader will send the entries that this server waits for. A copied snapshot has no stored
 /// term, and a start refuses a log without one.
 Result<void> settle_hard_state(StableStore& stable, Term last) {
-  PROA_TRY(HardState state, driver::load_hard_state(stable));
-  if (last <= state.term && state.catch_up_to == LogIndex{} && !state.repair_floor) return {};
-  if (state.term < last) state = {.term = last, .cluster = state.cluster};
-  state.catch_up_to = {};
-  state.repair_floor.reset();
-  return driver::save(stable, state);
+  PROA_TRY(const HardState state, driver::load_hard_state(stable));
+  HardState settled{.term = std::max(state.term, last), .cluster = state.cluster};
+  if (last <= state.term) settled.vote = state.vote;
+  return settled == state ? Result<void>{} : driver::save(stable, settled);
+}
+
+Result<void> warn_of_faults(Stores stores, const LogSummary& log,
+                            const std::optional<SnapshotMeta>& snapshot, Logger& logger) {
+  const auto warn = [&logger](const std::string& fault) {
+    driver::log(logger, LogLevel::warn, fault + "; the recovery accepts that");
+  };
+  PROA_TRY(const std::optional<std::string> loss,
+           driver::loss_since_stop(stores.stable, log, snapshot));
+  if (loss) warn(*loss);
+  PROA_TRY(const HardState state, driver::load_hard_state(stores.stable));
+  if (state.repair_floor)
+    warn("this data was under repair after damage, and may lack acknowledged writes");
+  if (state.diverged_at != LogIndex{})
+    warn("the state of this server differed from that of the majority");
+  return {};
 }
 
 /// Writes the state first: after an error in that, such as a full disk, the server can still start.
@@ -112,6 +141,9 @@ Result<void> recover_cluster_with_nonce(const Config& config, Fsm& fsm, Stores s
   PROA_TRY(core::check(log));
   PROA_TRY(driver::check_log(stores.stable, log));
   PROA_TRY(warn_of_unlisted(stores.snapshots, *config.logger));
+  Configuration recovered = configuration;
+  PROA_TRY(recovered.level,
+           checked_stored_level(config, stores.snapshots, log.log, log.log.entries.last));
   PROA_TRY(remove_abandoned(guarded, stores.snapshots, *config.logger, log));
   PROA_TRY(const std::optional<SnapshotMeta> snapshot,
            restore_newest(guarded, stores.snapshots, *config.logger, log.log));
@@ -121,19 +153,20 @@ Result<void> recover_cluster_with_nonce(const Config& config, Fsm& fsm, Stores s
         "refused to recover a cluster from a server with a term, but without an entry or "
         "a snapshot; recover from another server");
   }
-  PROA_TRY(const std::optional<std::string> loss,
-           driver::loss_since_stop(stores.stable, log, snapshot));
-  if (loss) driver::log(*config.logger, LogLevel::warn, *loss + "; the recovery accepts that");
+  PROA_TRY(warn_of_faults(stores, log, snapshot, *config.logger));
   PROA_TRY(const LogPosition last, apply_log(guarded, stores, log, snapshot, config));
   PROA_TRY(const ClusterId cluster, cluster_in(snapshot, stores, log));
+  PROA_TRY(const std::uint64_t log_time, log_time_in(snapshot, stores, log));
   // As in hashicorp/raft the configuration gets index 1. No entry that remains contradicts it.
   PROA_TRY(store(guarded, stores,
                  {.last = last,
-                  .configuration = {.configuration = configuration, .index = {1}},
-                  .cluster = cluster},
+                  .configuration = {.configuration = recovered, .index = {1}},
+                  .cluster = cluster,
+                  .log_time = log_time},
                  nonce));
   PROA_TRY(settle_hard_state(stores.stable, last.term));
   PROA_TRY(driver::forget_log_end(stores.stable));
+  PROA_TRY(forget_place(stores.stable));
   PROA_TRY(stores.logs.write({.restart_after = last}));
   return driver::end_recovery(stores.stable);
 }

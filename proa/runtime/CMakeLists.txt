@@ -12,8 +12,8 @@ set_source_files_properties(${tls} PROPERTIES UNITY_GROUP tls)  # tests/without 
 
 proa_library(runtime
   LAYER   5
-  DEPS    base model port wire store transport node
-  SOURCES disk_storage.cpp open.cpp tcp_transport.cpp
+  DEPS    base model port wire store transport node founding
+  SOURCES disk_storage.cpp open.cpp open_copy.cpp open_parts.cpp tcp_transport.cpp
           files/direct_writer.cpp files/huge_pages.cpp files/posix_file.cpp files/posix_file_system.cpp
           logging/file_logger.cpp logging/queued_logger.cpp
           loop/asio_runtime.cpp loop/embedded_runtime.cpp loop/host_resolver.cpp loop/lane_pool.cpp
@@ -23,7 +23,7 @@ proa_library(runtime
           tcp/tcp.cpp tcp/tcp_dialing.cpp tcp/tcp_listener.cpp tcp/tcp_stream.cpp tcp/vanished_peers.cpp
           tls/tls_files.cpp
           ${tls}
-  TESTS   blocked_server_test.cpp open_test.cpp three_servers_test.cpp
+  TESTS   blocked_server_test.cpp open_test.cpp open_parts_test.cpp three_servers_test.cpp
           files/foreign_snapshot_files_test.cpp files/huge_pages_test.cpp files/posix_file_system_test.cpp
           files/removed_files_test.cpp
           logging/file_logger_test.cpp logging/queued_logger_test.cpp

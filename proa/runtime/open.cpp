@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "proa/node/bootstrap.hpp"
 #include "proa/runtime/asio_runtime.hpp"
 #include "proa/runtime/disk_storage.hpp"
+#include "proa/runtime/file_logger.hpp"
 #include "proa/runtime/posix_file_system.hpp"
 
 namespace proa {
@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::string_view kKnownOptions =
     "the options are --name NAME, --cluster NAME=HOST:PORT[,NAME=HOST:PORT...], --bind HOST:PORT, "
-    "--data DIRECTORY, --join, --tls DIRECTORY";
+    "--data DIRECTORY, --join, --moved-from HOST:PORT, --tls DIRECTORY";
 
 constexpr std::string_view kHelp =
     "  --name NAME                     name of this server (n1)\n"
@@ -26,6 +26,7 @@ constexpr std::string_view kHelp =
     "  --bind HOST:PORT                where to listen (its address in the cluster)\n"
     "  --data DIRECTORY                its data (proa-NAME)\n"
     "  --join                          wait until a running cluster adds this server\n"
+    "  --moved-from HOST:PORT          its former address, for its first start at a new one\n"
     "  --tls DIRECTORY                 encrypt, with ca.crt, tls.crt and tls.key from there\n";
 
 Failure invalid(std::string detail) { return refused(Errc::invalid_config, std::move(detail)); }
@@ -34,8 +35,8 @@ const Server* self_in(const OpenOptions& options) {
   return options.cluster.find(options.config.local_id);
 }
 
-/// One given logger serves all parts.
-void share_logger(OpenOptions& options) {
+/// One given logger serves all parts. Without one, warnings and errors go to standard error.
+Result<void> share_logger(OpenOptions& options) {
   const auto logs = [](const std::shared_ptr<Logger>& logger) {
     return logger != nullptr && logger->enabled(LogLevel::error);
   };
@@ -43,8 +44,12 @@ void share_logger(OpenOptions& options) {
   for (const auto& given : {options.runtime.logger, options.net.logger}) {
     if (!logs(common) && logs(given)) common = given;
   }
+  if (common == default_logger() && options.runtime.logger == nullptr) {
+    PROA_TRY(common, make_logger({.level = LogLevel::warn}));
+  }
   if (options.runtime.logger == nullptr) options.runtime.logger = common;
   if (!logs(options.net.logger)) options.net.logger = common;
+  return {};
 }
 
 Result<OpenOptions> parse(CLI::App& app, int argc, const char* const* argv) {
@@ -58,6 +63,7 @@ Result<OpenOptions> parse(CLI::App& app, int argc, const char* const* argv) {
   app.add_option("--bind", options.bind);
   app.add_option("--data", options.directory);
   app.add_flag("--join", options.joins);
+  app.add_option("--moved-from", options.moved_from.value);
   app.add_option("--tls", certificates);
   try {
     app.parse(argc, argv);
@@ -77,25 +83,6 @@ Result<OpenOptions> parse(CLI::App& app, int argc, const char* const* argv) {
     options.cluster.servers.push_back({.id = self, .address = {"127.0.0.1:7401"}});
   }
   return options;
-}
-
-Result<void> bootstrap_if_new(const OpenOptions& options, Stores stores) {
-  PROA_TRY(const bool exists, has_existing_state(stores));
-  if (exists || options.joins) return {};
-  return bootstrap_cluster(options.config, stores, options.cluster);
-}
-
-void warn_if_moved(const OpenOptions& options, const Configuration& stored) {
-  const Server& self = *self_in(options);
-  const Server* const known = stored.find(self.id);
-  if (known == nullptr || known->address == self.address || options.net.addresses != nullptr)
-    return;
-  Logger& logger = *options.config.logger;
-  if (!logger.enabled(LogLevel::warn)) return;
-  logger.log(LogLevel::warn, "this server is at " + self.address.value +
-                                 ", but the cluster knows it at " + known->address.value +
-                                 "; if it has moved, call add_voter or add_nonvoter on the leader "
-                                 "with the new address");
 }
 
 }  // namespace
@@ -150,7 +137,7 @@ Result<std::unique_ptr<Raft>> open(Result<OpenOptions> options, std::shared_ptr<
     return invalid("this server, '" + options->config.local_id.value + "', is not in the cluster " +
                    to_string(options->cluster));
   }
-  share_logger(*options);
+  PROA_TRY(share_logger(*options));
   PROA_TRY(auto runtime, make_runtime(options->runtime));
   options->net.local_id = self->id;
   const std::string& listed = self->address.value;
@@ -165,13 +152,12 @@ Result<std::unique_ptr<Raft>> open(Result<OpenOptions> options, std::shared_ptr<
   disk.snapshots.retain = options->snapshots_retained;
   PROA_TRY(const Storage storage,
            open_storage(std::make_shared<PosixFileSystem>(), options->directory, std::move(disk)));
-  PROA_TRY(bootstrap_if_new(
-      *options,
-      {.logs = *storage.logs, .stable = *storage.stable, .snapshots = *storage.snapshots}));
-  PROA_TRY(auto raft, Raft::create(options->config, std::move(fsm), storage.logs, storage.stable,
-                                   storage.snapshots, std::move(transport)));
-  warn_if_moved(*options, raft->status().latest_configuration.configuration);
-  return raft;
+  return open_parts(*options, {.config = options->config,
+                               .fsm = std::move(fsm),
+                               .logs = storage.logs,
+                               .stable = storage.stable,
+                               .snapshots = storage.snapshots,
+                               .transport = std::move(transport)});
 }
 
 int report(const Error& error) {

@@ -21,19 +21,20 @@ struct OpenOptions {
   std::uint64_t log_segment_bytes = std::uint64_t{64} << 20;  ///< see WalOptions::segment_bytes
   std::size_t snapshots_retained = 2;                         ///< at least 1
 
-  /// The servers that bootstrap the cluster, the same list on each. After that it only provides
-  /// this server's address: Raft::add_voter, add_nonvoter and remove_server change the
-  /// configuration. New founders elect no leader while they reach a listed server that has run
-  /// alone, and their calls fail with an error that names it. Empty their directories and let them
-  /// join.
+  /// The servers that found the cluster, the same list on each. They do so when all of them run and
+  /// none has data. After that the list only provides this server's address: Raft::add_voter,
+  /// add_nonvoter and remove_server change the configuration.
   Configuration cluster = {};
-  /// Do not bootstrap; wait until the leader of a running cluster adds this server. `cluster` then
-  /// only provides this server's address. Set it on founders too after their first start: one that
-  /// bootstraps again after a loss of its data may vote twice, and commands can be lost.
+  /// Found no cluster; wait until the leader of a running one adds this server. `cluster` then only
+  /// provides this server's address. Needed to join a leader of hashicorp/raft.
   bool joins = false;
+  /// The address at which the data was last used, if this server has another one now. Without it
+  /// the data counts as a copy, and is refused. Not needed with NetOptions::addresses.
+  ServerAddress moved_from = {};
 
   /// local_id names this server's entry in `cluster`. One logger is enough: `runtime` and `net` use
-  /// that of `config`, and the other way round.
+  /// that of `config`, and the other way round. Without any, warnings and errors go to standard
+  /// error.
   Config config = {};
   RuntimeOptions runtime = {};
 
@@ -52,6 +53,7 @@ struct OpenOptions {
 ///     --bind HOST:PORT                 where to listen; default: its address in the cluster
 ///     --data DIRECTORY                 for its data; default proa-NAME
 ///     --join                           wait until a running cluster adds this server
+///     --moved-from HOST:PORT           its former address, for its first start at a new one
 ///     --tls DIRECTORY                  encrypt, with the certificates that tls_files_in() names
 ///
 /// Errors: invalid_config, with the mistake and the known options; for --help with options_help(),
@@ -66,11 +68,20 @@ std::string_view options_help();
 /// Reads `NAME=HOST:PORT,...`, all of them voters. Errors: invalid_config.
 Result<Configuration> parse_configuration(std::string_view text);
 
-/// Starts a server on TCP and this machine's disk: it creates the six parts that Raft::create
-/// takes. A server without data bootstraps the cluster, unless it joins one. Blocking. Errors: the
-/// error in `options`, so that the result of options_from can be passed on; invalid_config, if the
-/// server is not in `cluster`; those of tcp_transport, open_storage and Raft::create.
+/// Starts a server on TCP and this machine's disk: it creates the six parts and calls open_parts.
+/// Blocking. Errors: the error in `options`, so that the result of options_from can be passed on;
+/// those of tcp_transport, open_storage and open_parts.
 Result<std::unique_ptr<Raft>> open(Result<OpenOptions> options, std::shared_ptr<Fsm> fsm);
+
+/// As Raft::create, but a server without data founds its cluster or joins it. It does so after this
+/// call has returned; until then it knows no leader and has no configuration. It takes no part
+/// while the cluster lists it as a voter, because it may have lost entries and votes. A server that
+/// is alone in its list first waits for two election timeouts whether a cluster calls it.
+///
+/// Of `options` it uses `cluster`, `joins`, `moved_from`, `directory` and `net.addresses`. The
+/// transport must carry calls (Transport::calls). Blocking. Errors: invalid_config, also if the
+/// server is not in `cluster`, or its data was last used at another address; those of Raft::create.
+Result<std::unique_ptr<Raft>> open_parts(const OpenOptions& options, RaftParts parts);
 
 /// Prints the error to standard error and returns 1, the exit code for main(). Prints the help that
 /// options_from gives to standard output and returns 0.

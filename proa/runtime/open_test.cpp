@@ -323,15 +323,24 @@ TEST(PeersJsonFile, IsReadFromDisk) {
   EXPECT_THAT(read_peers_json("/dev/null").error().detail, HasSubstr("no regular file"));
 }
 
-TEST(Open, WarnsIfTheClusterKnowsAnotherAddress) {
+TEST(Open, RefusesDataAtAnotherAddressUnlessTheServerHasMoved) {
   detail::TemporaryDirectory directory;
   OpenOptions options = single_server(directory / "data");
   const auto lines = std::make_shared<Lines>();
   options.config.logger = lines;
-  ASSERT_TRUE(open(options, std::make_shared<Counter>()));
+  ASSERT_TRUE(open(options, std::make_shared<Counter>()).value()->wait_leader().get());
   EXPECT_THAT(lines->all.copy(), Not(HasSubstr("add_voter")));
   options.cluster.servers[0].address = {"localhost:0"};
-  ASSERT_TRUE(open(options, std::make_shared<Counter>()));
+  for (const char* from : {"", "127.0.0.1:1"}) {
+    options.moved_from = {from};
+    const auto copy = open(options, std::make_shared<Counter>());
+    ASSERT_FALSE(copy);
+    EXPECT_THAT(copy.error().detail, HasSubstr("--moved-from 127.0.0.1:0"));
+  }
+  for (const char* from : {"127.0.0.1:0", ""}) {
+    options.moved_from = {from};
+    ASSERT_TRUE(open(options, std::make_shared<Counter>()));
+  }
   EXPECT_THAT(lines->all.copy(), HasSubstr("the cluster knows it at 127.0.0.1:0"));
 }
 

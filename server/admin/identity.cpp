@@ -17,7 +17,8 @@ constexpr std::string_view kTitle = "proa server identity, format ";
 constexpr std::size_t kFileBytesMax = 4096;
 constexpr std::size_t kNameBytesMax = 64;
 constexpr std::size_t kIncarnationDigits = 16;
-constexpr std::array<std::string_view, 4> kStates{"none", "joining", "pending", "done"};
+constexpr std::array<std::string_view, 6> kStates{"none", "joining", "pending",
+                                                  "done", "called",  "recovered"};
 
 std::string path_in(const std::string& directory) { return directory + "/identity"; }
 
@@ -74,10 +75,6 @@ std::optional<Identity> parse(std::string_view text) {
 }  // namespace
 
 ServerId Identity::id() const { return {name + "#" + to_hex(incarnation, kIncarnationDigits)}; }
-
-std::string_view name_of(const ServerId& id) {
-  return std::string_view{id.value}.substr(0, id.value.find('#'));
-}
 
 Result<void> check_name(std::string_view name) {
   const bool plain = std::ranges::all_of(name, [](char letter) {

@@ -7,15 +7,18 @@
 #include "proa/base/ids.hpp"
 #include "proa/base/result.hpp"
 #include "proa/port/file_system.hpp"
+#include "server/admin/listed_server.hpp"
 
 namespace proa::server {
 
-/// How far a ClusterBootstrap has come (cluster_bootstrap.hpp).
+/// How far a ClusterBootstrap has come (proa/founding).
 enum class BootstrapState : std::uint8_t {
-  none,     ///< not begun
-  joining,  ///< it asks an existing cluster to add it, and is to become a voter there
-  pending,  ///< the log may have its first entry, but not every server has confirmed
-  done,     ///< this server is a member of a cluster and has persisted a configuration
+  none,       ///< not begun
+  joining,    ///< it asks an existing cluster to add it, and is to become a voter there
+  pending,    ///< the log may have its first entry, but not every server has confirmed
+  done,       ///< this server is a member of a cluster and has persisted a configuration
+  called,     ///< it lists only itself, but a cluster has sent it a request
+  recovered,  ///< a member that lacks the identity of its recovered cluster (RecoveredStart)
 };
 
 /// Names the server that a data directory belongs to. The incarnation is a random number, drawn
@@ -30,8 +33,6 @@ struct Identity {
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 
-/// The name in an id: the part before the `#`.
-std::string_view name_of(const ServerId& id);
 /// Accepts 1 to 64 letters, digits, `.`, `_` and `-`. Errors: invalid_config.
 Result<void> check_name(std::string_view name);
 

@@ -38,8 +38,8 @@ std::string membership_note(const Configuration& members, const Server& self,
   const std::vector<ListedServer> current = list_of(members);
   if (list.empty() || std::ranges::is_permutation(list, current)) return {};
   if (list.size() == 1 && list.front().name == name_of(self.id) && current.size() > 1) {
-    return "--cluster lists only this server, so with an empty data directory it would found a "
-           "second cluster; before its next start, change --cluster to " +
+    return "--cluster lists only this server, so with an empty data directory it would find its "
+           "cluster only while another member runs; change --cluster to " +
            to_string(current);
   }
   return "the list of --cluster only counts before a cluster exists; the members are " +

@@ -49,7 +49,7 @@ TEST(MembershipNote, WarnsIfTheListHasOnlyThisServerOfSeveral) {
   const std::vector<ListedServer> alone{{"n1", {"h1:1"}}};
   EXPECT_EQ(membership_note({{kSelf}}, kSelf, alone), "");
   const std::string note = membership_note({{kSelf, kOther}}, kSelf, alone);
-  EXPECT_THAT(note, HasSubstr("would found a second cluster"));
+  EXPECT_THAT(note, HasSubstr("only while another member runs"));
   EXPECT_THAT(note, HasSubstr("change --cluster to n1=h1:1,n2=h2:1"));
 }
 

@@ -3,8 +3,6 @@
 namespace proa::server {
 namespace {
 
-constexpr std::uint32_t kServersMax = 1000;
-
 void encode(const LogPosition& position, CallWriter& into) {
   into.u64(position.term.value).u64(position.index.value);
 }
@@ -18,13 +16,13 @@ LogPosition decode_position(CallReader& from) {
 
 void encode(const ConfigurationAt& at, CallWriter& into) {
   into.u64(at.index.value);
-  server::encode(at.configuration, into);
+  founding::write_configuration(at.configuration, into);
 }
 
 ConfigurationAt decode_configuration_at(CallReader& from) {
   ConfigurationAt at;
   at.index = {from.u64()};
-  at.configuration = decode_configuration(from);
+  at.configuration = founding::read_configuration(from);
   return at;
 }
 
@@ -70,41 +68,6 @@ Status decode_raft_status(CallReader& from, bool& known) {
 }
 
 }  // namespace
-
-void encode(const Configuration& configuration, CallWriter& into) {
-  into.u32(static_cast<std::uint32_t>(configuration.servers.size()));
-  for (const Server& server : configuration.servers)
-    into.server(server);
-}
-
-Configuration decode_configuration(CallReader& from) {
-  Configuration configuration;
-  const std::uint32_t count = from.u32();
-  for (std::uint32_t number = 0; number < count && number < kServersMax && !from.failed(); ++number)
-    configuration.servers.push_back(from.server());
-  return configuration;
-}
-
-SharedBytes encode(const Membership& membership) {
-  CallWriter writer;
-  writer.u8(static_cast<std::uint8_t>(membership.kind)).text(membership.id.value);
-  writer.text(membership.cluster);
-  encode(membership.configuration, writer);
-  return writer.take();
-}
-
-Result<Membership> decode_membership(ByteView bytes) {
-  CallReader reader{bytes};
-  bool known = true;
-  Membership membership;
-  membership.kind = enumerator(reader, Membership::Kind::joining, known);
-  membership.id = {reader.text()};
-  membership.cluster = reader.text();
-  membership.configuration = decode_configuration(reader);
-  PROA_TRY(reader.finish("a membership"));
-  if (!known) return unknown_value("a membership");
-  return membership;
-}
 
 SharedBytes encode(const ServerStatus& status) {
   CallWriter writer;

@@ -5,32 +5,16 @@
 #include <string>
 #include <string_view>
 
+#include "proa/founding/membership.hpp"
 #include "proa/model/configuration.hpp"
 #include "proa/node/status.hpp"
 #include "proa/transport/calls/call_codec.hpp"
 
 namespace proa::server {
 
-void encode(const Configuration& configuration, CallWriter& into);
-Configuration decode_configuration(CallReader& from);
-
-/// Whether a server belongs to a cluster; asked for before Raft runs (cluster_bootstrap.hpp).
-struct Membership {
-  enum class Kind : std::uint8_t {
-    fresh,          ///< it has no data and has found no cluster
-    bootstrapping,  ///< it has persisted the first configuration of a new cluster
-    member,         ///< it has a configuration and runs Raft, or is about to
-    joining,        ///< it waits until an existing cluster has added it
-  };
-  Kind kind = Kind::fresh;
-  ServerId id = {};
-  std::string cluster = {};          ///< the list of servers it was started with
-  Configuration configuration = {};  ///< of bootstrapping and member
-  friend bool operator==(const Membership&, const Membership&) = default;
-};
-
-SharedBytes encode(const Membership& membership);
-Result<Membership> decode_membership(ByteView bytes);
+using founding::decode_membership;
+using founding::encode;
+using founding::Membership;
 
 /// A running server waits for this while LogStore::is_full. Commands of other versions compare the
 /// text, so it must not change.

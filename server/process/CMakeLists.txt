@@ -5,9 +5,10 @@ endif()
 
 proa_library(server_process
   LAYER   8
-  DEPS    base model port store transport node prometheus runtime kv server_admin server_http server_redis
+  DEPS    base model port store transport driver node founding prometheus runtime kv server_admin server_http server_redis
           server_replica
-  SOURCES data_directory.cpp former_members.cpp http_service.cpp listed_addresses.cpp nearest_word.cpp
+  SOURCES checked_file.cpp data_directory.cpp first_start.cpp former_members.cpp own_membership.cpp
+          recovered_cluster.cpp http_service.cpp listed_addresses.cpp nearest_word.cpp
           ports.cpp readiness.cpp recovery.cpp redis_options.cpp server_process.cpp settings.cpp
           settings_file.cpp snapshot_thresholds.cpp startup_replica.cpp test_disk.cpp
   LINK    tomlplusplus::tomlplusplus

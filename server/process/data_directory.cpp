@@ -5,9 +5,12 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "proa/driver/log/hard_state.hpp"
 #include "proa/model/damage_advice.hpp"
 #include "proa/node/bootstrap.hpp"
+#include "proa/node/stored_configuration.hpp"
 #include "proa/runtime/disk_storage.hpp"
+#include "proa/runtime/open_copy.hpp"
 
 namespace proa::server {
 
@@ -69,7 +72,9 @@ Result<void> DataDirectory::identify(const Settings& settings, std::uint64_t new
     identity_ = *found;
     PROA_TRY(check_owner(identity_, settings));
     // `done` is persisted after the state, so no crash leaves it alone.
-    if (has_state || identity_.bootstrap != BootstrapState::done) return {};
+    const bool is_member = identity_.bootstrap == BootstrapState::done ||
+                           identity_.bootstrap == BootstrapState::recovered;
+    if (has_state || !is_member) return {};
     return refused(Errc::corrupt, "the data directory " + path_ + " belongs to the member " +
                                       identity_.id().value +
                                       " but has no log, term or snapshot, so this server could " +
@@ -95,10 +100,20 @@ Result<void> DataDirectory::check_term() const {
           kDamageAdvice);
 }
 
+Result<void> DataDirectory::claim(const Settings& settings, Logger& logger) {
+  const ListedServer* const listed = settings.self();
+  const ServerAddress address =
+      listed != nullptr ? listed->address : ServerAddress{settings.peer_listen};
+  PROA_TRY(claim_address(stores_of(storage_), {.id = identity_.id(), .address = address},
+                         {settings.moved_from}));
+  return detail::doubt_copied_directory(path_, *storage_.stable, logger);
+}
+
 Result<void> DataDirectory::read_pending() {
   if (identity_.bootstrap != BootstrapState::pending || is_fresh_) return {};
   PROA_TRY(const LogSummary log, storage_.logs->open());
-  if (!log.log.configurations.empty()) pending_ = log.log.configurations.front().configuration;
+  if (!log.log.configurations.empty())
+    pending_ = founding::Foundation{.configuration = log.log.configurations.front().configuration};
   return {};
 }
 
@@ -111,14 +126,36 @@ Result<void> DataDirectory::persist(BootstrapState state) {
 }
 
 // The state comes first: a log without it would make this server a member after a crash.
-Result<void> DataDirectory::persist_configuration(const Configuration& configuration) {
+Result<void> DataDirectory::persist_pending(const founding::Foundation& foundation) {
   PROA_TRY(persist(BootstrapState::pending));
   Config config;
   config.local_id = identity_.id();
-  PROA_TRY(bootstrap_cluster(config, stores_of(storage_), configuration));
-  pending_ = configuration;
+  PROA_TRY(bootstrap_cluster(config, stores_of(storage_), foundation.configuration));
+  pending_ = foundation;
   is_fresh_ = false;
   return {};
+}
+
+Result<Configuration> DataDirectory::members() const {
+  PROA_TRY(const ConfigurationAt stored, stored_configuration(stores_of(storage_)));
+  return stored.configuration;
+}
+
+Result<ClusterId> DataDirectory::cluster() const {
+  PROA_TRY(const HardState state, driver::load_hard_state(*storage_.stable));
+  return state.cluster;
+}
+
+Result<void> DataDirectory::adopt_cluster(ClusterId cluster) {
+  PROA_TRY(HardState state, driver::load_hard_state(*storage_.stable));
+  state.cluster = cluster;
+  PROA_TRY(driver::save(*storage_.stable, state));
+  return persist_done();
+}
+
+Result<void> DataDirectory::admit_recovered(ClusterId cluster, const Recovered& caller) {
+  return server::admit_recovered(*files_, path_, {.id = identity_.id(), .cluster = cluster},
+                                 caller);
 }
 
 }  // namespace proa::server

@@ -4,16 +4,17 @@
 #include <memory>
 #include <optional>
 
+#include "proa/founding/cluster_bootstrap.hpp"
 #include "proa/store/storage.hpp"
-#include "server/admin/cluster_bootstrap.hpp"
 #include "server/admin/identity.hpp"
+#include "server/process/recovered_cluster.hpp"
 #include "server/process/settings.hpp"
 
 namespace proa::server {
 
 /// The locked data directory of this server: its identity and its stores. Threads: any, one at a
 /// time.
-class DataDirectory final : public BootstrapStore {
+class DataDirectory final : public founding::BootstrapStore {
  public:
   /// Locks the directory. Creates the identity, with `new_incarnation`, if the directory is new.
   /// Changes nothing in it on an error. Blocking. Errors: those of open_storage and load_identity;
@@ -28,6 +29,8 @@ class DataDirectory final : public BootstrapStore {
 
   /// Errors: corrupt, a member has lost its term and votes. A recovery needs neither.
   Result<void> check_term() const;
+  /// For a start of the server: see claim_address and doubt_if_copied.
+  Result<void> claim(const Settings& settings, Logger& logger);
 
   const Identity& identity() const { return identity_; }
   const Storage& storage() const { return storage_; }
@@ -36,18 +39,26 @@ class DataDirectory final : public BootstrapStore {
   /// Raft runs.
   bool is_lost();
   /// The first entry of the log, if a bootstrap persisted it but did not finish.
-  const std::optional<Configuration>& pending() const { return pending_; }
+  const std::optional<founding::Foundation>& pending() const { return pending_; }
 
-  Result<void> persist_configuration(const Configuration& configuration) override;
+  Result<void> persist_pending(const founding::Foundation& foundation) override;
   Result<void> persist_done() override { return persist(BootstrapState::done); }
-  Result<void> persist_joining() override { return persist(BootstrapState::joining); }
+  Result<void> persist_called() override { return persist(BootstrapState::called); }
+  Result<void> persist(BootstrapState state);
+
+  // For a recovered server, before Raft runs.
+  Result<Configuration> members() const;
+  Result<ClusterId> cluster() const;
+  Result<void> adopt_cluster(ClusterId cluster);  ///< also marks this server as a member
+
+  /// As the function of that name, for this server as the first of `cluster`.
+  Result<void> admit_recovered(ClusterId cluster, const Recovered& caller);
 
  private:
   DataDirectory(std::shared_ptr<FileSystem> files, const Settings& settings)
       : files_(std::move(files)), path_(settings.data) {}
   Result<void> identify(const Settings& settings, std::uint64_t new_incarnation);
   Result<void> read_pending();
-  Result<void> persist(BootstrapState state);
 
   std::shared_ptr<FileSystem> files_;
   std::string path_;
@@ -55,7 +66,7 @@ class DataDirectory final : public BootstrapStore {
   std::uint64_t stable_inode_ = 0;  ///< not reused while the file is open
   Identity identity_ = {};
   bool is_fresh_ = true;
-  std::optional<Configuration> pending_ = {};
+  std::optional<founding::Foundation> pending_ = {};
 };
 
 }  // namespace proa::server

@@ -1,16 +1,12 @@
 #include "server/process/former_members.hpp"
 
-#include <vector>
-
-#include "proa/base/checksum.hpp"
 #include "proa/transport/calls/call_codec.hpp"
+#include "server/process/checked_file.hpp"
 
 namespace proa::server {
 namespace {
 
-constexpr std::size_t kFileBytesMax = std::size_t{1} << 20;
-
-std::string path_in(const std::string& directory) { return directory + "/former-members"; }
+constexpr const char* kFormerMembersFile = "former-members";
 
 }  // namespace
 
@@ -20,37 +16,22 @@ Result<void> save_former_members(FileSystem& files, const std::string& directory
   fields.u64(last.term.value).u64(last.index.value);
   for (const Server& server : members.servers)
     fields.server(server);
-  const SharedBytes body = fields.take();
-  const SharedBytes bytes = CallWriter{}.u32(crc32c(body.view())).bytes(body.view()).take();
-
-  const std::string unfinished = path_in(directory) + ".tmp";
-  PROA_TRY(const auto file, files.open(unfinished, OpenMode::create));
-  PROA_TRY(file->truncate(0));
-  PROA_TRY(file->write_at(0, bytes.view()));
-  PROA_TRY(file->sync());
-  PROA_TRY(files.rename(unfinished, path_in(directory)));
-  return files.sync_directory(directory);
+  return save_checked_file(files, directory, kFormerMembersFile, fields.take().view());
 }
 
 Result<Configuration> load_former_members(FileSystem& files, const std::string& directory,
                                           LogPosition last) {
-  const std::string path = path_in(directory);
-  PROA_TRY(const bool there, files.exists(path));
-  if (!there) return Configuration{};
-  PROA_TRY(const auto file, files.open(path, OpenMode::read));
-  std::vector<std::byte> bytes(kFileBytesMax);
-  PROA_TRY(const std::size_t size, file->read_at(0, bytes));
-  CallReader frame{ByteView{bytes}.first(size)};
-  const std::uint32_t crc = frame.u32();
-  const ByteView body = frame.bytes();
+  const auto body = load_checked_file(files, directory, kFormerMembersFile);
+  if (!body && body.error().code != Errc::corrupt) return fail(body.error());
+  if (body && !*body) return Configuration{};
 
-  CallReader fields{body};
+  CallReader fields{body ? (*body)->view() : ByteView{}};
   const LogPosition recovered{.term = {fields.u64()}, .index = {fields.u64()}};
   Configuration members;
   while (!fields.at_end())
     members.servers.push_back(fields.server());
-  if (fields.failed() || crc != crc32c(body)) {
-    return refused(Errc::corrupt, path +
+  if (fields.failed()) {
+    return refused(Errc::corrupt, directory + "/" + kFormerMembersFile +
                                       " is damaged; make sure that no member of the cluster before "
                                       "the last recovery runs, then remove this file");
   }

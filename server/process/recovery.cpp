@@ -84,14 +84,15 @@ Result<void> Recovery::run(const Configuration& servers, std::shared_ptr<Logger>
   config.local_id = id();
   config.logger = std::move(logger);
   kv::Store store;
-  // Several servers must arrive at one identity, each by itself.
   PROA_TRY(const auto runtime, make_runtime());
-  const std::uint64_t nonce = servers.servers.size() == 1 ? runtime->seed() : 0;
   PROA_TRY(recover_cluster_with_nonce(
       config, store,
       {.logs = *storage.logs, .stable = *storage.stable, .snapshots = *storage.snapshots}, servers,
-      nonce));
-  return directory->persist_done();
+      recovery_nonce(runtime->seed())));
+  // Data without an identity gets one from its first leader.
+  PROA_TRY(const ClusterId cluster, directory->cluster());
+  const bool asks_first = first_recovered(servers).id != id() && cluster != ClusterId{};
+  return directory->persist(asks_first ? BootstrapState::recovered : BootstrapState::done);
 }
 
 }  // namespace proa::server

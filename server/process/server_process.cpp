@@ -5,7 +5,6 @@
 
 #include "proa/transport/net_transport.hpp"
 #include "server/admin/call_kinds.hpp"
-#include "server/admin/membership_note.hpp"
 #include "server/process/redis_options.hpp"
 #include "server/process/startup_replica.hpp"
 #include "server/process/version.hpp"
@@ -35,6 +34,7 @@ Result<std::unique_ptr<ServerProcess>> ServerProcess::open(const Settings& setti
   PROA_TRY(process->start_http());
   PROA_TRY(process->data_, DataDirectory::open(settings, process->runtime_->seed()));
   PROA_TRY(process->data_->check_term());
+  PROA_TRY(process->data_->claim(settings, *process->logger_));
   process->answer_status_calls();
   PROA_TRY(process->start_redis());
   return process;
@@ -44,7 +44,12 @@ Result<std::unique_ptr<ServerProcess>> ServerProcess::open(const Settings& setti
 ServerProcess::~ServerProcess() {
   http_.reset();
   redis_.reset();
-  if (runtime_ != nullptr) on_loop(*runtime_, [this] { events_ = {}; });
+  if (runtime_ != nullptr)
+    on_loop(*runtime_, [this] {
+      membership_.reset();
+      if (first_start_ != nullptr) first_start_->stop();
+      first_start_.reset();
+    });
   calls_.reset();
   replica_.reset();
   backups_.reset();
@@ -52,10 +57,6 @@ ServerProcess::~ServerProcess() {
     on_loop(*runtime_, [this] {
       runtime_->cancel_timer(stop_timer_);
       runtime_->cancel_timer(data_timer_);
-      if (bootstrap_ != nullptr) bootstrap_->stop();
-      bootstrap_.reset();
-      if (promotion_ != nullptr) promotion_->stop();
-      promotion_.reset();
     });
   }
   raft_.reset();
@@ -102,7 +103,7 @@ void ServerProcess::answer_status_calls() {
                  const ServerInfo own = info();
                  ServerStatus status{
                      .id = own.id, .version = own.version, .client_address = own.client_address};
-                 if (bootstrap_ != nullptr) status.waits_for = bootstrap_->waits_for();
+                 if (first_start_ != nullptr) status.waits_for = first_start_->waits_for();
                  respond(encode(status));
                });
   });
@@ -119,8 +120,8 @@ Result<void> ServerProcess::start_redis() {
 
 /// Why this server does not run Raft yet.
 std::string ServerProcess::startup() const {
-  const bool waits = bootstrap_ != nullptr && !bootstrap_->waits_for().empty();
-  return waits ? "this server is waiting for " + bootstrap_->waits_for()
+  const bool waits = first_start_ != nullptr && !first_start_->waits_for().empty();
+  return waits ? "this server is waiting for " + first_start_->waits_for()
                : std::string{"this server is starting"};
 }
 
@@ -156,30 +157,47 @@ Result<Config> ServerProcess::raft_config() const {
 
 // ---- Start and stop ----
 
-bool ServerProcess::needs_bootstrap() const {
-  return data_->is_fresh() || data_->pending().has_value();
+bool ServerProcess::needs_first_start() const {
+  return data_->is_fresh() || data_->pending().has_value() ||
+         data_->identity().bootstrap == BootstrapState::recovered;
 }
 
-Result<void> ServerProcess::bootstrap(ClusterBootstrap::Done done) {
+Result<void> ServerProcess::first_start(FirstStart::Done done) {
   Result<void> started;
   on_loop(*runtime_, [&] {
-    bootstrap_ = std::make_shared<ClusterBootstrap>(
-        runtime_, peers_->calls(), data_,
-        ClusterBootstrapOptions{.id = data_->identity().id(),
-                                .address = ports_.peers->local_address(),
-                                .cluster = settings_.cluster,
-                                .pending = data_->pending(),
-                                .calls = call_options(),
-                                .logger = logger_});
-    bootstrap_->start(*calls_, std::move(done));
+    first_start_ = std::make_unique<FirstStart>(FirstStart::Parts{
+        .settings = settings_,
+        .runtime = runtime_,
+        .port = *peers_,
+        .calls = *calls_,
+        .leader_calls = std::make_shared<LeaderCalls>(runtime_, peers_->calls(), call_options()),
+        .data = data_,
+        .logger = logger_});
     started = calls_->start();
+    if (started) started = first_start_->start(std::move(done));
   });
   return started;
+}
+
+void ServerProcess::answer_recovered_servers() {
+  calls_->on(number_of(CallKind::recovered), [this](const CallHello& caller,
+                                                    const SharedBytes& body, CallRespond respond) {
+    const Status status = raft_->status();
+    CallReader reader{body};
+    const Recovered asking{.id = caller.id, .cluster = {reader.u64()}};
+    Result<void> admitted = reader.finish("the call of a recovered server");
+    if (admitted && !status.latest_configuration.configuration.is_member(caller.id))
+      admitted = refused(Errc::invalid_config, "its cluster does not list " + caller.id.value);
+    if (admitted) admitted = data_->admit_recovered(status.cluster, asking);
+    if (!admitted) return respond(fail(std::move(admitted).error()));
+    respond(CallWriter{}.u64(status.cluster.value).take());
+  });
 }
 
 Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   PROA_TRY(Config config, raft_config());
   config.published = ports_.clients->local_address().value;
+  config.lead_at_once_if_alone = first_start_ != nullptr;  // it has waited for a cluster already
   const Storage& storage = data_->storage();
   disk_bytes_ = storage.logs->disk_bytes();
   failed_ = std::make_shared<Fn<void(Error)>>(std::move(failed));
@@ -202,15 +220,16 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
     serve_admin(*calls_, runtime_, *raft_, info());
     backups_ = std::make_shared<BackupService>(runtime_, *raft_, data_->storage().snapshots);
     backups_->serve(*calls_);
-    if (bootstrap_ == nullptr) started = calls_->start();
-    bootstrap_.reset();
+    answer_recovered_servers();
+    if (first_start_ == nullptr) started = calls_->start();
+    first_start_.reset();
     follow_data();
   });
   if (!started) {  // Raft closes the port if it stops
     Result<Error> why = raft_->stopped().within(std::chrono::seconds{1}).get();
     return why ? fail(*std::move(why)) : started;
   }
-  follow_configuration();
+  on_loop(*runtime_, [this] { follow_membership(); });
   replica_ = RaftReplica::create({.runtime = runtime_,
                                   .raft = raft_.get(),
                                   .store = store_,
@@ -221,6 +240,17 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   if (http_ == nullptr) return {};
   http_->run(*raft_, config.local_id, calls_to_members());
   return {};
+}
+
+void ServerProcess::follow_membership() {
+  membership_ = std::make_unique<OwnMembership>(OwnMembership::Parts{.settings = settings_,
+                                                                     .runtime = runtime_,
+                                                                     .raft = *raft_,
+                                                                     .calls = calls_to_members(),
+                                                                     .data = *data_,
+                                                                     .addresses = *addresses_,
+                                                                     .logger = logger_,
+                                                                     .failed = failed_});
 }
 
 void ServerProcess::when_caught_up(Fn<void()> done) {
@@ -261,7 +291,7 @@ void ServerProcess::follow_data() {
   data_timer_ = runtime_->start_timer(runtime_->now() + kDataCheckPause, [this] { follow_data(); });
 }
 
-/// The time of the log never goes back, so a leader's wrong clock has effects after its correction.
+/// The time of the log never goes back, so it stays ahead after most clocks were.
 void ServerProcess::compare_clock() {
   const std::chrono::milliseconds behind{store_->log_time().milliseconds -
                                          kv::unix_time(runtime_->wall_clock()).milliseconds};
@@ -271,73 +301,14 @@ void ServerProcess::compare_clock() {
     return logger_->log(LogLevel::info,
                         "the time of the log agrees with this server's clock again");
   }
-  logger_->log(LogLevel::warn,
-               "the time of the log is " +
-                   proa::to_string(std::chrono::round<std::chrono::seconds>(behind)) +
-                   " ahead of this server's clock; compare the clocks of all servers. If they are "
-                   "right, a leader's clock was ahead: keys do not expire for that long, and a key "
-                   "with a fixed deadline within that time is deleted at once. Wait, or take a "
-                   "backup and run proa restore --reset-time");
-}
-
-void ServerProcess::follow_configuration() {
-  on_loop(*runtime_, [this] {
-    was_member_ = data_->identity().bootstrap == BootstrapState::done;
-    if (was_member_) unchecked_list_ = settings_.cluster;
-    events_ = raft_->observe_all([this](const AnyEvent& event) {
-      if (std::holds_alternative<ConfigurationChanged>(event)) on_configuration();
-    });
-  });
-}
-
-/// Logs how the cluster lists this server, if that is not as it was started.
-void ServerProcess::on_configuration() {
-  const Configuration members = raft_->status().latest_configuration.configuration;
-  // Empty until Raft has ended its first turn, or until a leader adds this server.
-  std::vector<ListedServer> list;
-  if (!members.empty()) std::swap(list, unchecked_list_);
-  if (settings_.cluster.size() == 1) list = settings_.cluster;  // matters once the cluster grows
-  addresses_->set_members(members);
-  const Server self{.id = data_->identity().id(), .address = ports_.peers->local_address()};
-  was_member_ = was_member_ || members.is_member(self.id);
-  correct_membership(members);
-  if (!was_member_) return;  // it still reads entries from before it was added
-  std::string note = membership_note(members, self, list);
-  if (!note.empty() && note != membership_note_) logger_->log(LogLevel::warn, note);
-  membership_note_ = std::move(note);
-}
-
-/// Asks the leader to list this server with a vote, if it has just joined, or with its new address.
-/// A server that an operator demoted stays a nonvoter, and one that was removed stays out.
-/// Marks a new server as a member, also one that an operator added: see DataDirectory::open.
-void ServerProcess::correct_membership(const Configuration& members) {
-  if (promotion_ != nullptr && promotion_->running()) return;
-  const bool is_new = data_->identity().bootstrap != BootstrapState::done;
-  const bool joins = data_->identity().bootstrap == BootstrapState::joining;
-  Promotion::Goal goal{.id = data_->identity().id(),
-                       .address = ports_.peers->local_address(),
-                       .wants_vote = joins,
-                       .list = info().cluster};
-  const Server* const listed = members.find(goal.id);
-  if (listed == nullptr && was_member_) return;
-  const bool has_moved = listed != nullptr && listed->address != goal.address;
-  if (!is_new && !has_moved) return;
-  for (const ListedServer& other : settings_.cluster)
-    if (other.name != settings_.name) goal.others.push_back(other.address);
-  promotion_ = std::make_shared<Promotion>(runtime_, *raft_, calls_to_members(), goal, logger_);
-  promotion_->start([this, is_new, joins, has_moved](Result<void> done) {
-    if (!done) return (*failed_)(std::move(done).error());
-    if (has_moved) logger_->log(LogLevel::info, "the cluster knows the new address");
-    if (!is_new) return;
-    if (auto stored = data_->persist_done(); !stored) {
-      logger_->log(LogLevel::error,
-                   "cannot persist that this server is a member: " + stored.error().detail);
-      // It would go on asking for a vote, also after an operator has demoted it.
-      return (*failed_)(std::move(stored).error());
-    }
-    logger_->log(LogLevel::info, joins ? "this server has caught up and is a voter"
-                                       : "this server has caught up and is a member");
-  });
+  logger_->log(
+      LogLevel::warn,
+      "the time of the log is " +
+          proa::to_string(std::chrono::round<std::chrono::seconds>(behind)) +
+          " ahead of this server's clock; compare the clocks of all servers. If they are "
+          "right, lifetimes of keys last twice as long until the clocks have caught up, and a key "
+          "with a fixed deadline before the time of the log is deleted at once. Wait, or take a "
+          "backup and run proa restore --reset-time");
 }
 
 void ServerProcess::stop(Duration clients_limit, Fn<void()> stopped) {

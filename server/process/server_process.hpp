@@ -2,7 +2,6 @@
 
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "kv/store.hpp"
 #include "proa/node/raft.hpp"
@@ -11,11 +10,11 @@
 #include "proa/transport/split_streams.hpp"
 #include "server/admin/admin_service.hpp"
 #include "server/admin/backup_service.hpp"
-#include "server/admin/cluster_bootstrap.hpp"
-#include "server/admin/promotion.hpp"
 #include "server/process/data_directory.hpp"
+#include "server/process/first_start.hpp"
 #include "server/process/http_service.hpp"
 #include "server/process/listed_addresses.hpp"
+#include "server/process/own_membership.hpp"
 #include "server/process/ports.hpp"
 #include "server/process/snapshot_thresholds.hpp"
 #include "server/redis/redis_server.hpp"
@@ -24,7 +23,7 @@
 namespace proa::server {
 
 /// A server and its parts: ports, data directory, Raft node, store and Redis server. Call open(),
-/// then bootstrap() if needed, then run(). Threads: one, which is neither the loop nor a lane.
+/// then first_start() if needed, then run(). Threads: one, which is neither the loop nor a lane.
 class ServerProcess {
  public:
   /// Opens the ports before the data directory: if a port is in use, no directory is created.
@@ -35,9 +34,9 @@ class ServerProcess {
   ServerProcess& operator=(const ServerProcess&) = delete;
 
   /// Whether this server has never run Raft on its data directory.
-  bool needs_bootstrap() const;
-  /// Bootstraps or joins a cluster (ClusterBootstrap). `done` runs on the loop.
-  Result<void> bootstrap(ClusterBootstrap::Done done);
+  bool needs_first_start() const;
+  /// See FirstStart. `done` runs on the loop.
+  Result<void> first_start(FirstStart::Done done);
   /// Starts Raft. From then on clients are served. `failed` runs on the loop if the node stops by
   /// itself, usually after a disk error, if the store meets a command of a newer version, and if
   /// the data directory is a copy of a running member's. Then call stop().
@@ -62,11 +61,10 @@ class ServerProcess {
   Result<void> start_redis();
   std::string startup() const;
   void stop_raft();
-  void follow_configuration();
-  void on_configuration();
+  void answer_recovered_servers();
+  void follow_membership();
   void follow_data();
   void compare_clock();
-  void correct_membership(const Configuration& members);
   Result<Config> raft_config() const;
   CallOptions call_options() const;
   std::shared_ptr<LeaderCalls> calls_to_members() const;
@@ -81,8 +79,8 @@ class ServerProcess {
   std::unique_ptr<SplitStreams> peers_ = {};  ///< Raft's and Proa's own protocol on ports_.peers
   std::shared_ptr<DataDirectory> data_ = {};
   std::unique_ptr<CallServer> calls_ = {};
-  std::shared_ptr<ClusterBootstrap> bootstrap_ = {};  ///< until Raft runs
-  std::shared_ptr<Promotion> promotion_ = {};
+  std::unique_ptr<FirstStart> first_start_ = {};  ///< until Raft runs
+  std::unique_ptr<OwnMembership> membership_ = {};
   std::shared_ptr<Fn<void(Error)>> failed_ = {};  ///< of run()
   std::shared_ptr<kv::Store> store_ = {};
   std::unique_ptr<Raft> raft_ = {};
@@ -92,11 +90,7 @@ class ServerProcess {
   std::unique_ptr<HttpService> http_ = {};  ///< nullptr without --http
   std::uint64_t disk_bytes_ = 0;
   AppliedSinceSnapshot since_snapshot_ = {};
-  Subscription events_ = {};
-  std::vector<ListedServer> unchecked_list_ = {};  ///< --cluster, until the members are known
-  bool was_member_ = false;           ///< since then its absence means that it was removed
-  std::string membership_note_ = {};  ///< logged last
-  Fn<void()> stopped_ = {};           ///< of stop(); used on the loop
+  Fn<void()> stopped_ = {};  ///< of stop(); used on the loop
   TimerId stop_timer_ = {};
   TimerId data_timer_ = {};
   bool was_data_lost_ = false;

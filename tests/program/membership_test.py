@@ -17,6 +17,8 @@ import unittest
 from harness import FAILED, OK, PROGRAM, USAGE, main, until_answered
 from servers import WAIT, Cluster, Process, RedisError, ask, free_ports
 
+NO_QUORUM_WITHOUT_N3 = r"no quorum.*n3#\w+ (lags|cannot be reached)"
+
 
 class MembershipTest(unittest.TestCase):
     def cluster(self, size: int = 3) -> Cluster:
@@ -84,17 +86,23 @@ class MovedWhileDown(MembershipTest):
 
 
 class CopiedDirectory(MembershipTest):
-    def test_a_copy_of_a_running_member_stops(self) -> None:
+    def test_a_copy_at_another_address_is_refused_and_never_replaces_a_running_member(self) -> None:
         cluster = self.with_a_key()
         self.assertEqual(cluster.stop("n3"), OK)
         copy = shutil.copytree(cluster.member("n3").data, cluster.directory / "copy")
-        cluster.start("n3").wait_line("ready")
         clients, peers = free_ports(2)
-        process = Process([PROGRAM, "serve", "--name", "n3", "--data", copy, "--cluster",
-                           f"n3=127.0.0.1:{peers}", "--listen", f"127.0.0.1:{clients}"])
-        self.addCleanup(process.kill)
-        self.assertEqual(process.wait_exit(), USAGE, process.output())
-        self.assertIn("one of the two data directories is a copy", process.output())
+        former = f"127.0.0.1:{cluster.member('n3').peers}"
+
+        def refusal(*flags: str) -> str:
+            process = Process([PROGRAM, "serve", "--name", "n3", "--data", copy, "--cluster",
+                               f"n3=127.0.0.1:{peers}", "--listen", f"127.0.0.1:{clients}", *flags])
+            self.addCleanup(process.kill)
+            self.assertEqual(process.wait_exit(), USAGE, process.output())
+            return process.output()
+
+        self.assertIn(f"--moved-from {former}", refusal())
+        cluster.start("n3").wait_line("ready")
+        self.assertIn("one of the two data directories is a copy", refusal("--moved-from", former))
         self.assertEqual(self.members(cluster)["n3"], ("Voter", cluster.member("n3").peers))
 
     def test_a_server_that_answers_at_its_old_address_too_gets_the_new_one(self) -> None:
@@ -270,7 +278,7 @@ class UnequalLogs(MembershipTest):
         while "other data than the leader" not in (answer := ask(http, "/readyz"))[1]:
             self.assertEqual(answer[0], 503)
             self.assertLess(time.monotonic(), deadline)
-        self.assertIn("n3 has other data", cluster.change("member", "remove", "n1").stderr)
+        self.assertRegex(cluster.change("member", "remove", "n1").stderr, NO_QUORUM_WITHOUT_N3)
         self.change(cluster, "remove", "n3")
 
 
@@ -326,7 +334,7 @@ class Lagging(MembershipTest):
             self.assertEqual(cluster.change("snapshot", name).returncode, OK)
         cluster.running["n3"] = Process(cluster.command("n3"), limits=[(resource.RLIMIT_FSIZE, 1 << 20)])
         cluster.running["n3"].wait_line("a snapshot was not received")
-        self.assertIn("n3 lags", cluster.change("member", "remove", "n2").stderr)
+        self.assertRegex(cluster.change("member", "remove", "n2").stderr, NO_QUORUM_WITHOUT_N3)
         status = cluster.run("status").stdout
         self.assertIn("DEGRADED   2/3 voters, survives 0 failures", status)
         self.assertRegex(status, r"n3 +follower +behind")
@@ -335,7 +343,7 @@ class Lagging(MembershipTest):
             cluster.kill(name)
         for name in ("n1", "n2"):  # the command begins before their election
             cluster.start(name, "--heartbeat", "2s", "--election", "2s").wait_line("ready")
-        self.assertIn("n3 lags", cluster.change("member", "remove", "n2").stderr)
+        self.assertRegex(cluster.change("member", "remove", "n2").stderr, NO_QUORUM_WITHOUT_N3)
 
     def test_info_counts_only_the_followers_that_answer(self) -> None:
         cluster = self.cluster()
@@ -356,7 +364,7 @@ class Lagging(MembershipTest):
 
 
 class ListOfOne(MembershipTest):
-    def test_the_first_server_of_a_grown_cluster_asks_for_a_longer_list_and_is_replaced_with_it(self) -> None:
+    def test_the_first_server_of_a_grown_cluster_founds_no_second_one_and_is_replaced(self) -> None:
         cluster = self.cluster()
         later = [cluster.members.pop(), cluster.members.pop()]
         cluster.start_all()
@@ -364,10 +372,12 @@ class ListOfOne(MembershipTest):
         for member in later:
             cluster.members.append(member)
             cluster.start(member.name).wait_line("is a voter")
-        cluster.running["n1"].wait_line("would found a second cluster")
+        cluster.running["n1"].wait_line("--cluster lists only this server")
         cluster.kill("n1")
         shutil.rmtree(cluster.member("n1").data)
-        cluster.start("n1").wait_line("waiting for the cluster to add")  # now with all three
+        cluster.start("n1", "--cluster", cluster.list.split(",")[0]).wait_line("It still lists n1#")
+        with self.assertRaisesRegex(RedisError, "CLUSTERDOWN not executed"):
+            cluster.client("n1")("SET", "k", "w")
         cluster.members.reverse()  # commands ask a member first
         self.change(cluster, "add", f"127.0.0.1:{cluster.member('n1').peers}")
         self.assertEqual(until_answered(cluster.client("n1"), "GET", "k"), "v")

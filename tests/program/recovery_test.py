@@ -160,6 +160,30 @@ class RepeatedRecovery(membership_test.MembershipTest):
         cluster.start_all()
         cluster.running["n1"].wait_line("its requests are refused")
 
+    def test_from_copies_with_one_file_makes_servers_that_refuse_those_of_the_first_one(self) -> None:
+        cluster = self.with_a_key(size=2)
+        cluster.close()
+        first = cluster.members
+        second = [member._replace(data=shutil.copytree(member.data, member.data.with_suffix(".copy")))
+                  for member in first]
+        for members, value in ((first, "first"), (second, "second")):
+            cluster.members = members
+            for name in ("n1", "n2"):
+                self.recover_with(cluster, name, "n2")
+            if members is second:
+                cluster.members = [first[0], second[1]]
+                cluster.start("n1")
+                cluster.start("n2").wait_line("belongs to another recovery")
+                cluster.close()
+                cluster.members = second
+            cluster.start_all()
+            self.assertEqual(until_answered(cluster.client("n2"), "GET", "k"), "v")
+            until_answered(cluster.client("n2"), "SET", "k", value)
+            cluster.close()
+        cluster.members = [second[0], first[1]]
+        cluster.start_all()
+        cluster.running["n1"].wait_line("its requests are refused")
+
 
 class LeftOutServer(membership_test.MembershipTest):
     def test_is_named_by_a_new_server_that_it_keeps_waiting(self) -> None:

@@ -115,10 +115,12 @@ class OtherData(membership_test.MembershipTest):
         cluster = self.with_a_key()
         before = self.id_of(cluster, "n3")
         wipe(cluster, "n3")
+        cluster.close()  # otherwise n3 would notice them
         members, cluster.members = cluster.members, cluster.members[2:]
         cluster.start("n3").wait_line("ready")
         until_answered(cluster.client("n3"), "SET", "k", "its own")
         cluster.members = members[:2]
+        cluster.start_all()
         refused = cluster.change("member", "add", f"127.0.0.1:{members[2].peers}")
         self.assertEqual(refused.returncode, REFUSED, refused.stdout)
         self.assertIn("belongs to another cluster", refused.stderr)

@@ -200,6 +200,7 @@ class Cluster:
                                self.directory / f"n{number + 1}") for number in range(size)]
         self.running: dict[str, Process] = {}
         self.clients: list[Client] = []
+        self._last_ports: dict[str, int] = {}
 
     @property
     def list(self) -> str:
@@ -222,6 +223,11 @@ class Cluster:
         return ["--tls", str(self.certificates / name)] if self.certificates else []
 
     def start(self, name: str, *flags: str) -> Process:
+        """As an operator, it names the former address of a server that has another one now."""
+        port = self.member(name).peers
+        if (last := self._last_ports.get(name, port)) != port:
+            flags = ("--moved-from", f"127.0.0.1:{last}", *flags)
+        self._last_ports[name] = port
         self.running[name] = Process(self.command(name, *flags))
         return self.running[name]
 

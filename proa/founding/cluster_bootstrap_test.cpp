@@ -1,5 +1,6 @@
-#include "server/admin/cluster_bootstrap.hpp"
+#include "proa/founding/cluster_bootstrap.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -7,41 +8,41 @@
 
 #include "proa/testing/sim/sim_runtime.hpp"
 #include "proa/testing/sim/sim_streams.hpp"
+#include "proa/transport/call_server.hpp"
 #include "proa/transport/split_streams.hpp"
-#include "server/admin/call_kinds.hpp"
-#include "server/admin/identity.hpp"
 
-namespace proa::server {
+namespace proa::founding {
 namespace {
 
 using namespace std::chrono_literals;
 using proa::testing::Scheduler;
 using proa::testing::SimRuntime;
 using proa::testing::SimStreams;
+using ::testing::HasSubstr;
 
 /// The state that a server keeps when its process ends.
 struct Disk {
   std::uint64_t incarnation = 0;
   std::optional<Configuration> configuration = {};
   bool done = false;
-  bool joining = false;
+  bool called = false;
   bool fails = false;
 };
 
 struct DiskStore final : BootstrapStore {
   explicit DiskStore(Disk& on) : disk(on) {}
-  Result<void> persist_configuration(const Configuration& configuration) override {
+  Result<void> persist_pending(const Foundation& foundation) override {
     EXPECT_FALSE(disk.configuration.has_value());
     if (disk.fails) return fail(Errc::io_error, "EIO");
-    disk.configuration = configuration;
+    disk.configuration = foundation.configuration;
     return {};
   }
   Result<void> persist_done() override {
     disk.done = true;
     return {};
   }
-  Result<void> persist_joining() override {
-    disk.joining = true;
+  Result<void> persist_called() override {
+    disk.called = true;
     return {};
   }
   Disk& disk;
@@ -53,14 +54,14 @@ struct Process {
   std::unique_ptr<SplitStreams> port;
   std::unique_ptr<CallServer> server;
   std::shared_ptr<ClusterBootstrap> bootstrap;
-  std::optional<Result<BootstrapResult>> ended;
+  std::optional<Result<std::optional<Foundation>>> ended;
 };
 
 struct BootstrapOfThree : ::testing::Test {
   explicit BootstrapOfThree(std::uint64_t seed = 1) : scheduler(seed) {}
   ~BootstrapOfThree() override {
-    for (const ListedServer& listed : cluster)
-      stop(listed.name);
+    while (!processes.empty())
+      stop(std::string{processes.begin()->first});
   }
 
   void start(const std::string& name) {
@@ -75,17 +76,27 @@ struct BootstrapOfThree : ::testing::Test {
     CallOptions calls{.dial_limit = 500ms};
     calls.hello.id = id_of(name);
     process.server = std::make_unique<CallServer>(process.runtime, process.port->calls(), calls);
+    ClusterBootstrapOptions options{.id = id_of(name),
+                                    .name = name,
+                                    .cluster = cluster,
+                                    .was_called = disk.called,
+                                    .joins = joins,
+                                    .alone_wait = alone_wait(500ms),
+                                    .call_limit = 1s};
+    if (disk.configuration) options.pending = Foundation{.configuration = *disk.configuration};
+    options.ask_to_join = [this, runtime = process.runtime](const ServerAddress& member,
+                                                            CallPeer::Done done) {
+      asked_to_join.push_back(member);
+      runtime->loop().post(
+          [done = std::move(done)]() mutable { done(refused(Errc::not_leader, "no leader")); });
+      return Result<void>{};
+    };
     process.bootstrap = std::make_shared<ClusterBootstrap>(
-        process.runtime, process.port->calls(), std::make_shared<DiskStore>(disk),
-        ClusterBootstrapOptions{.id = id_of(name),
-                                .cluster = cluster,
-                                .pending = disk.configuration,
-                                .call_limit = 1s,
-                                .calls = calls});
+        process.runtime, process.server->port(), std::make_shared<DiskStore>(disk), options);
     Fn<void()> begin = [&] {
       ASSERT_TRUE(process.server->start());
       if (disk.done) return run_raft(*process.server, name);
-      process.bootstrap->start(*process.server, [&process](Result<BootstrapResult> result) {
+      process.bootstrap->start([&process](Result<std::optional<Foundation>> result) {
         process.ended = std::move(result);
       });
     };
@@ -93,11 +104,12 @@ struct BootstrapOfThree : ::testing::Test {
   }
   /// Answers as a member, which is all that other servers see of Raft here.
   void run_raft(CallServer& server, const std::string& name) {
-    server.on(static_cast<std::uint8_t>(CallKind::membership),
+    server.on(kMembershipCall,
               [this, name](const CallHello&, const SharedBytes&, CallRespond respond) {
                 respond(encode(Membership{.kind = Membership::Kind::member,
                                           .id = id_of(name),
-                                          .configuration = *disks[name].configuration}));
+                                          .configuration = *disks[name].configuration,
+                                          .is_changing = is_changing}));
               });
   }
   void stop(const std::string& name) {
@@ -121,13 +133,33 @@ struct BootstrapOfThree : ::testing::Test {
     return std::ranges::find(cluster, name, &ListedServer::name)->address;
   }
   ServerId id_of(const std::string& name) {
-    return Identity{.name = name, .incarnation = disks[name].incarnation}.id();
+    return {has_incarnations ? name + "#" + std::to_string(disks[name].incarnation) : name};
   }
   void run_for(Duration time) {
     bool reached = false;
     scheduler.at(scheduler.now() + time, 1, [&reached] { reached = true; });
     while (!reached && scheduler.run_next()) {
     }
+  }
+  /// The server `from` sends a heartbeat or asks for a pre-vote, which `to` must refuse.
+  void call(const std::string& to, const Sender& from, const ServerId& meant, bool leads = true) {
+    const MessageHeader header{.server = meant};
+    Request request = RequestPreVoteRequest{.candidate = from, .header = header};
+    if (leads) request = AppendEntriesRequest{.leader = from, .heartbeat = true, .header = header};
+    Fn<void()> send = [&] {
+      processes[to].bootstrap->on_request(std::move(request),
+                                          [](const Result<Reply>& reply) { EXPECT_FALSE(reply); });
+    };
+    processes[to].runtime->run_on_loop(send);
+  }
+  void found_all() {
+    for (const ListedServer& listed : cluster)
+      start(listed.name);
+    run_for(5s);
+    expect_one_cluster();
+  }
+  const std::string& waits_for(const std::string& name) {
+    return processes[name].bootstrap->waits_for();
   }
   bool is_done(const std::string& name) { return disks[name].done; }
   void expect_one_cluster() {
@@ -144,6 +176,10 @@ struct BootstrapOfThree : ::testing::Test {
   SimStreams streams{scheduler, {}, scheduler.random().next()};
   std::map<std::string, Disk> disks = {};
   std::map<std::string, Process> processes = {};
+  bool has_incarnations = true;
+  bool joins = false;
+  bool is_changing = false;
+  std::vector<ServerAddress> asked_to_join = {};
   std::uint64_t incarnations = 0;
   std::uint64_t seeds = 0;
 };
@@ -173,11 +209,81 @@ TEST_F(BootstrapOfThree, EndsAtAServerWhoseDiskFailsAndGoesOnAfterItsRestart) {
   expect_one_cluster();
 }
 
-TEST_F(BootstrapOfThree, ASingleServerBootstrapsItself) {
+TEST_F(BootstrapOfThree, ASingleServerBootstrapsItselfIfNoClusterCallsIt) {
   cluster = {{"n1", {"h1:1"}}};
   start("n1");
   run_for(1s);
+  EXPECT_FALSE(is_done("n1"));
+  call("n1", {.id = {"n2#7"}, .address = {"h2:1"}}, {"n3#8"});  // a wrong address
+  run_for(1s);
   EXPECT_TRUE(is_done("n1"));
+}
+
+TEST_F(BootstrapOfThree, ASingleServerThatAClusterHasCalledNeverBootstraps) {
+  found_all();
+  const ServerId lost = id_of("n1");
+  wipe("n1");
+  cluster.resize(1);
+  start("n1");
+  run_for(1s);
+  call("n1", {.id = id_of("n2"), .address = {"h2:1"}}, lost, /*leads=*/false);
+  run_for(5s);
+  EXPECT_THAT(waits_for("n1"), HasSubstr("proa member remove " + lost.value));
+  for (const std::string name : {"n1", "n2", "n3"})
+    stop(name);
+  start("n1");
+  run_for(5s);
+  EXPECT_THAT(waits_for("n1"), HasSubstr("the cluster that has called n1"));
+  EXPECT_FALSE(disks["n1"].configuration);
+}
+
+TEST_F(BootstrapOfThree, AnIdWithoutAnIncarnationJoinsOnlyAsACommittedNonvoterOfTheLeader) {
+  has_incarnations = false;
+  found_all();
+  const Sender leader{.id = {"n2"}, .address = {"h2:1"}};
+  stop("n2");
+  start("n2");
+  for (const bool is_told_to_join : {false, true}) {
+    joins = is_told_to_join;
+    Suffrage& suffrage = disks["n2"].configuration->servers[0].suffrage;
+    const auto takes_part = [&](bool leads) {
+      wipe("n1");
+      start("n1");
+      call("n1", leader, {"n1"}, leads);
+      run_for(5s);
+      return processes["n1"].ended.has_value();
+    };
+    suffrage = Suffrage::voter;
+    EXPECT_FALSE(takes_part(true));
+    EXPECT_THAT(waits_for("n1"), HasSubstr("call remove_server and then add_voter"));
+    suffrage = Suffrage::nonvoter;
+    EXPECT_FALSE(takes_part(false));
+    is_changing = true;
+    EXPECT_FALSE(takes_part(true));
+    is_changing = false;
+    EXPECT_TRUE(takes_part(true));
+  }
+}
+
+TEST_F(BootstrapOfThree, OnlyAServerThatJoinsFollowsALeaderThatTakesNoCalls) {
+  has_incarnations = false;
+  disks["n2"].done = true;
+  disks["n2"].configuration.emplace();
+  start("n2");
+  processes["n2"].server->on(kMembershipCall,
+                             [](const CallHello&, const SharedBytes&, CallRespond respond) {
+                               respond(refused(Errc::unsupported_protocol, "unknown"));
+                             });
+  cluster.resize(1);
+  for (const bool is_told_to_join : {false, true}) {
+    joins = is_told_to_join;
+    start("n1");
+    call("n1", {.id = {"n2"}, .address = {"h2:1"}}, {});
+    run_for(5s);
+    EXPECT_EQ(processes["n1"].ended.has_value(), joins);
+    EXPECT_EQ(waits_for("n1").contains("start it with --join"), !joins);
+    stop("n1");
+  }
 }
 
 TEST_F(BootstrapOfThree, WaitsWhileAServerWasStartedWithAnotherList) {
@@ -194,10 +300,7 @@ TEST_F(BootstrapOfThree, WaitsWhileAServerWasStartedWithAnotherList) {
 }
 
 TEST_F(BootstrapOfThree, AServerThatLostItsDiskWaitsUntilItIsAdded) {
-  for (const ListedServer& listed : cluster)
-    start(listed.name);
-  run_for(5s);
-  expect_one_cluster();
+  found_all();
   const ServerId lost = id_of("n1");
   wipe("n1");
   start("n1");
@@ -213,50 +316,28 @@ TEST_F(BootstrapOfThree, AServerThatLostItsDiskWaitsUntilItIsAdded) {
   }
   run_for(5s);
   ASSERT_TRUE(processes["n1"].ended && *processes["n1"].ended);
-  EXPECT_TRUE((**processes["n1"].ended).joins);
+  EXPECT_FALSE(**processes["n1"].ended);
 }
 
-// The first member that it asks knows no leader. The second one names it.
-TEST_F(BootstrapOfThree, AServerWithANewNameAsksTheLeaderToAddIt) {
-  for (const ListedServer& listed : cluster)
-    start(listed.name);
-  run_for(5s);
-  for (const std::string name : {"n1", "n2", "n3"}) {
-    stop(name);
-    start(name);
-    processes[name].server->on(
-        static_cast<std::uint8_t>(CallKind::add),
-        [this, name](const CallHello&, const SharedBytes& body, CallRespond respond) {
-          if (name == "n3") return respond(refused(Errc::not_leader, "it was removed"));
-          if (name == "n1") {
-            return respond(fail(Error{.code = Errc::not_leader,
-                                      .outcome = Outcome::not_executed,
-                                      .leader = Server{.id = id_of("n2"), .address = {"h2:1"}}}));
-          }
-          CallReader reader{body};
-          reader.u64();
-          const Server added = reader.server();
-          EXPECT_EQ(added.suffrage, Suffrage::nonvoter);
-          for (auto& [of, disk] : disks)
-            if (disk.configuration) disk.configuration->servers.push_back(added);
-          respond(SharedBytes{});
-        });
-  }
+// A member may know no leader.
+TEST_F(BootstrapOfThree, AServerWithANewNameAsksEachMemberInTurnToAddIt) {
+  found_all();
   cluster.push_back({"n4", {"h4:1"}});
   start("n4");
   run_for(5s);
+  for (const char* member : {"h1:1", "h2:1", "h3:1"})
+    EXPECT_THAT(asked_to_join, ::testing::Contains(ServerAddress{member}));
+  stop("n2");
+  disks["n2"].configuration->servers.push_back({.id = id_of("n4"), .address = {"h4:1"}});
+  start("n2");
+  run_for(5s);
   ASSERT_TRUE(processes["n4"].ended && *processes["n4"].ended);
-  EXPECT_TRUE((**processes["n4"].ended).joins);
-  EXPECT_TRUE(disks["n4"].joining);
-  EXPECT_EQ(disks["n1"].configuration->servers.size(), 4U);
+  EXPECT_FALSE(**processes["n4"].ended);
 }
 
 // A wrong address in the list leads to a member of another cluster, here with the usual names.
 TEST_F(BootstrapOfThree, AServerDoesNotJoinAClusterThatItsListDoesNotDescribe) {
-  for (const ListedServer& listed : cluster)
-    start(listed.name);
-  run_for(5s);
-  expect_one_cluster();
+  found_all();
   const std::vector<std::vector<ListedServer>> lists = {
       {{"t1", {"t1:1"}}, {"t2", {"h2:1"}}},                    // another name
       {{"n1", {"t1:1"}}, {"n2", {"h2:1"}}, {"t1", {"t3:1"}}},  // another address
@@ -266,7 +347,7 @@ TEST_F(BootstrapOfThree, AServerDoesNotJoinAClusterThatItsListDoesNotDescribe) {
     start("t1");
     run_for(5s);
     EXPECT_FALSE(processes["t1"].ended);
-    EXPECT_FALSE(disks["t1"].joining);
+    EXPECT_TRUE(asked_to_join.empty());
     EXPECT_NE(processes["t1"].bootstrap->waits_for().find("Correct the list of --cluster"),
               std::string::npos);
     stop("t1");
@@ -323,4 +404,4 @@ TEST(BootstrapSim, EndsInOneClusterWhicheverServersCrash) {
 }
 
 }  // namespace
-}  // namespace proa::server
+}  // namespace proa::founding
