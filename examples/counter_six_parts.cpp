@@ -46,7 +46,10 @@ proa::Result<std::unique_ptr<proa::Raft>> start(const proa::OpenOptions& options
   const proa::TcpOptions tcp{.bind = options.bind.empty() ? address : options.bind,
                              .advertise = address};
   PROA_TRY(auto runtime, proa::make_runtime());
-  PROA_TRY(auto transport, proa::tcp_transport(runtime, {.tcp = tcp, .tls = options.tls}));
+  PROA_TRY(auto transport, proa::tcp_transport(runtime, {.tcp = tcp,
+                                                         .tls = options.tls,
+                                                         .cluster = options.cluster,
+                                                         .trust_network = options.trust_network}));
   PROA_TRY(const auto storage, proa::open_storage(options.directory));
 
   return proa::open_parts(options, {.config = config,

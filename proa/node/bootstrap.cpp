@@ -8,11 +8,15 @@ namespace proa {
 Result<bool> has_existing_state(Stores stores) {
   PROA_TRY(stores.stable.open());
   PROA_TRY(const HardState hard_state, driver::load_hard_state(stores.stable));
-  PROA_TRY(const LogSummary log, stores.logs.open());
+  PROA_TRY(const std::optional<SharedBytes> begun, stores.stable.get(driver::kLogBegunKey));
+  const bool has_run =
+      Term{1} < hard_state.term || hard_state.vote || hard_state.repair_floor || begun;
+  const Result<LogSummary> log = stores.logs.open();
+  // Raft::create repairs a damaged log, or reports it.
+  if (!log && !(has_run && log.error().code == Errc::corrupt)) return fail(log.error());
   PROA_TRY(stores.snapshots.open());
   PROA_TRY(const std::vector<SnapshotMeta> snapshots, stores.snapshots.list());
-  return Term{1} < hard_state.term || hard_state.vote.has_value() || !driver::is_untouched(log) ||
-         hard_state.repair_floor.has_value() || !snapshots.empty();
+  return has_run || !driver::is_untouched(*log) || !snapshots.empty();
 }
 
 Result<void> bootstrap_cluster(const Config& config, Stores stores,

@@ -18,7 +18,8 @@ namespace {
 
 constexpr std::string_view kKnownOptions =
     "the options are --name NAME, --cluster NAME=HOST:PORT[,NAME=HOST:PORT...], --bind HOST:PORT, "
-    "--data DIRECTORY, --join, --moved-from HOST:PORT, --tls DIRECTORY";
+    "--data DIRECTORY, --join, --moved-from HOST:PORT, --tls DIRECTORY, --tls-optional, "
+    "--trust-network";
 
 constexpr std::string_view kHelp =
     "  --name NAME                     name of this server (n1)\n"
@@ -27,7 +28,9 @@ constexpr std::string_view kHelp =
     "  --data DIRECTORY                its data (proa-NAME)\n"
     "  --join                          wait until a running cluster adds this server\n"
     "  --moved-from HOST:PORT          its former address, for its first start at a new one\n"
-    "  --tls DIRECTORY                 encrypt, with ca.crt, tls.crt and tls.key from there\n";
+    "  --tls DIRECTORY                 encrypt, with ca.crt, tls.crt and tls.key from there\n"
+    "  --tls-optional                  also talk without TLS, while a cluster changes to it\n"
+    "  --trust-network                 listen beyond loopback without TLS\n";
 
 Failure invalid(std::string detail) { return refused(Errc::invalid_config, std::move(detail)); }
 
@@ -64,14 +67,22 @@ Result<OpenOptions> parse(CLI::App& app, int argc, const char* const* argv) {
   app.add_option("--data", options.directory);
   app.add_flag("--join", options.joins);
   app.add_option("--moved-from", options.moved_from.value);
-  app.add_option("--tls", certificates);
+  const CLI::Option* names_tls = app.add_option("--tls", certificates);
+  bool is_tls_optional = false;
+  app.add_flag("--tls-optional", is_tls_optional)->needs("--tls");
+  app.add_flag("--trust-network", options.trust_network);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& wrong) {
     return invalid(std::string{wrong.what()} + "; " + std::string{kKnownOptions});
   }
   options.config.local_id = {name};
-  if (!certificates.empty()) options.tls = tls_files_in(certificates);
+  if (names_tls->count() > 0) {
+    if (certificates.empty())
+      return invalid("--tls is empty; name the directory with the certificates, or leave it out");
+    options.tls = tls_files_in(certificates);
+    options.tls->is_optional = is_tls_optional;
+  }
   if (names_cluster->count() > 0) {
     auto configuration = parse_configuration(cluster);
     if (!configuration) return invalid("--cluster: " + configuration.error().detail);
@@ -146,7 +157,9 @@ Result<std::unique_ptr<Raft>> open(Result<OpenOptions> options, std::shared_ptr<
            tcp_transport(std::move(runtime), {.tcp = tcp,
                                               .net = options->net,
                                               .tls = options->tls,
-                                              .wrap_streams = options->wrap_streams}));
+                                              .wrap_streams = options->wrap_streams,
+                                              .cluster = options->cluster,
+                                              .trust_network = options->trust_network}));
   StorageOptions disk = disk_storage_options();
   disk.log.segment_bytes = options->log_segment_bytes;
   disk.snapshots.retain = options->snapshots_retained;

@@ -44,6 +44,9 @@ struct OpenOptions {
   std::optional<TlsOptions> tls = {};  ///< nothing: connections with other servers are plain TCP
   NetOptions net = {};            ///< sizes and time limits of connections; local_id is filled in
   WrapStreams wrap_streams = {};  ///< puts a stream layer of your own between Raft and TCP or TLS
+  /// Lets the port listen beyond loopback without TLS. Each program that reaches it can then read
+  /// and change all data.
+  bool trust_network = false;
 };
 
 /// Options of a command line, all optional:
@@ -55,6 +58,8 @@ struct OpenOptions {
 ///     --join                           wait until a running cluster adds this server
 ///     --moved-from HOST:PORT           its former address, for its first start at a new one
 ///     --tls DIRECTORY                  encrypt, with the certificates that tls_files_in() names
+///     --tls-optional                   also talk without TLS, while a cluster changes to it
+///     --trust-network                  listen beyond loopback without TLS
 ///
 /// Errors: invalid_config, with the mistake and the known options; for --help with options_help(),
 /// which report() prints as an answer and not as an error.

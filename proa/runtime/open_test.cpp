@@ -85,6 +85,8 @@ TEST(OptionsFrom, NameTheMistake) {
               AllOf(HasSubstr("--nmae"), HasSubstr("the options are --name NAME")));
   EXPECT_THAT(says({"--name"}), HasSubstr("--name"));
   EXPECT_THAT(says({"--data", "here", "--data", "there"}), HasSubstr("--data"));
+  EXPECT_THAT(says({"--tls", ""}), HasSubstr("--tls is empty"));
+  EXPECT_THAT(says({"--tls-optional"}), HasSubstr("requires --tls"));
   EXPECT_THAT(says({"stray"}), HasSubstr("stray"));
   EXPECT_THAT(says({"--cluster", ""}), Not(HasSubstr("the options are")));
   EXPECT_THAT(says({"--cluster", "n1"}), HasSubstr("'n1' is not NAME=HOST:PORT"));
@@ -229,6 +231,17 @@ TEST(Open, UsesTheStreamLayerThatTheProgramPutsOverTcp) {
   const auto leader = (*raft)->wait_leader().get();
   ASSERT_TRUE(leader) << to_string(leader.error());
   EXPECT_EQ(leader->address.value, bound);
+}
+
+TEST(Open, ListensBeyondLoopbackWithoutTlsOnlyOnATrustedNetwork) {
+  detail::TemporaryDirectory directory;
+  OpenOptions options = single_server(directory / "data");
+  options.bind = "0.0.0.0:0";
+  const auto unprotected = open(options, std::make_shared<Counter>());
+  ASSERT_FALSE(unprotected);
+  EXPECT_THAT(unprotected.error().detail, HasSubstr("--trust-network"));
+  options.trust_network = parse({"--trust-network"}).value().trust_network;
+  EXPECT_TRUE(open(options, std::make_shared<Counter>()));
 }
 
 TEST(Open, RefusesAMissingStreamLayer) {
