@@ -45,6 +45,7 @@ struct TimeOfTheLog : SimulatedServers {
       cluster->crash(at, testing::Crash::power);
     for (std::size_t at = 0; at < cluster->size(); ++at)
       cluster->start(at);
+    run_for(3s);
   }
   void expect_shortly_after(std::int64_t earlier) {
     const std::int64_t later = stamp();

@@ -70,8 +70,9 @@ void PendingCallers::take(ReadIndexCall call) {
   if (has_too_many_calls() || has_too_many_applied_waits()) {
     return refuse_as_busy(std::move(call.promise), "reads");
   }
-  if (!call.confirmed_by) return add_reader(new_reads_.linearizable, std::move(call.promise));
-  const core::ProposalId id = open_call(std::move(call.promise));
+  OwnRead read{std::move(call.promise)};
+  if (!call.confirmed_by) return add_reader(new_reads_.linearizable, std::move(read));
+  const core::ProposalId id = open_call(std::move(read));
   turn_.step(core::ReadRequested{.id = id, .confirmed_by = std::move(call.confirmed_by)});
 }
 
@@ -136,11 +137,22 @@ void PendingCallers::take(WaitAppliedCall call) {
 }
 
 void PendingCallers::await_applied(LogIndex index, Promise<LogIndex> promise, Outcome if_failed) {
+  await(index, {.promise = std::move(promise), .if_failed = if_failed});
+}
+
+void PendingCallers::await_read(LogIndex index, Promise<LogIndex> promise) {
+  await(index, {.promise = std::move(promise), .is_read = true});
+}
+
+void PendingCallers::await(LogIndex index, AppliedWait wait) {
   if (applied_ < index) {
-    applied_waits_.emplace(index, AppliedWait{std::move(promise), if_failed});
+    applied_waits_.emplace(index, std::move(wait));
     return;
   }
-  turn_.at_turn_end([index, promise = std::move(promise)]() mutable { promise.complete(index); });
+  turn_.at_turn_end([&turn = turn_, index, wait = std::move(wait)]() mutable {
+    wait.is_read ? turn.complete_read(std::move(wait.promise), index)
+                 : wait.promise.complete(index);
+  });
 }
 
 void PendingCallers::take(WaitLeaderCall call) {
@@ -174,6 +186,11 @@ void PendingCallers::answer(Promise<LogIndex>& promise, const core::Completion& 
     return turn_.complete_at_turn_end<LogIndex>(std::move(promise), fail(*completion.error));
   }
   await_applied(completion.index, std::move(promise));
+}
+
+void PendingCallers::answer(OwnRead& read, const core::Completion& completion) {
+  if (completion.error) return answer(read.promise, completion);
+  await_read(completion.index, std::move(read.promise));
 }
 
 void PendingCallers::answer(FollowerRead& read, const core::Completion& completion) {
@@ -213,7 +230,7 @@ void PendingCallers::applied_up_to(LogIndex applied) {
   applied_ = std::max(applied_, applied);
   while (!applied_waits_.empty() && applied_waits_.begin()->first <= applied_) {
     auto wait = applied_waits_.extract(applied_waits_.begin());
-    await_applied(wait.key(), std::move(wait.mapped().promise));
+    await(wait.key(), std::move(wait.mapped()));
   }
 }
 

@@ -55,6 +55,8 @@ class PendingCallers {
   /// server does not get there, the outcome is `if_failed`.
   void await_applied(LogIndex index, Promise<LogIndex> promise,
                      Outcome if_failed = Outcome::not_executed);
+  /// The same for Raft::read_index; see Turn::complete_read.
+  void await_read(LogIndex index, Promise<LogIndex> promise);
   /// Keeps a caller that waits for the core's answer to the returned id.
   core::ProposalId add(Promise<LogIndex> promise) { return open_call(std::move(promise)); }
 
@@ -83,22 +85,27 @@ class PendingCallers {
   void fail_calls();
 
  private:
-  struct FollowerRead {
+  template <bool kIsOwn>
+  struct IndexRead {
     Promise<LogIndex> promise;
     void complete(Result<LogIndex> index) { promise.complete(std::move(index)); }
     bool is_given_up() const { return promise.is_given_up(); }
   };
+  using OwnRead = IndexRead<true>;
+  using FollowerRead = IndexRead<false>;
   using CallWaiter =
-      std::variant<Promise<LogIndex>, Promise<void>, std::shared_ptr<Query>, FollowerRead>;
+      std::variant<Promise<LogIndex>, Promise<void>, std::shared_ptr<Query>, OwnRead, FollowerRead>;
 
   using Readers = std::vector<CallWaiter>;
 
   struct AppliedWait {
     Promise<LogIndex> promise;
     Outcome if_failed = Outcome::not_executed;
+    bool is_read = false;
   };
 
   core::ProposalId open_call(CallWaiter waiter);
+  void await(LogIndex index, AppliedWait wait);
   void add_reader(Readers& to, CallWaiter reader);
   void request(Readers& readers, core::ReadRequested read);
   void answer_any(CallWaiter& waiter, const core::Completion& completion);
@@ -108,6 +115,7 @@ class PendingCallers {
   bool has_too_many_calls() const { return open_calls() >= kOpenCallsMax; }
   bool has_too_many_applied_waits() const { return applied_waits_.size() >= kOpenCallsMax; }
   bool has_too_many_changes_in_log() const;
+  void answer(OwnRead& read, const core::Completion& completion);
   void answer(FollowerRead& read, const core::Completion& completion);
   void answer(Promise<void>& promise, const core::Completion& completion);
   void answer(Promise<LogIndex>& promise, const core::Completion& completion);

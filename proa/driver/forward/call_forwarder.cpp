@@ -267,7 +267,7 @@ void CallForwarder::complete(Call call, LogIndex index) {
   if (auto* change = std::get_if<ChangeCall>(&call)) {
     return around_.callers.await_applied(index, std::move(change->promise), Outcome::unknown);
   }
-  around_.callers.await_applied(index, std::move(std::get<ReadIndexCall>(call).promise));
+  around_.callers.await_read(index, std::move(std::get<ReadIndexCall>(call).promise));
 }
 
 void CallForwarder::refuse(Call call, Error why) {

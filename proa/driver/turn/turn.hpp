@@ -25,6 +25,8 @@ class Turn {
   virtual void on_damaged_log(LogIndex /*from*/, const Error& why) { stop_after(why); }
   /// Adds Config::published of the leader that the error names, if that text is known.
   virtual void name_published(Error&) const {}
+  /// Answers Raft::read_index at the end of a turn, when this server has applied `index`.
+  virtual void complete_read(Promise<LogIndex> promise, LogIndex index) { promise.complete(index); }
 
   template <class T>
   void complete_at_turn_end(Promise<T> promise, Result<T> result) {
