@@ -14,4 +14,7 @@ inline constexpr const char* kDamageAdvice =
 inline constexpr const char* kLogIsEnoughAdvice =
     "; the log has all their entries: move these snapshots out of the data directory and try again";
 
+/// Ends a text of SnapshotStore::unlisted that names no damage.
+inline constexpr const char* kIsNewerSnapshot = " is newer than this version reads";
+
 }  // namespace proa

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -33,6 +34,8 @@ class File {
   virtual Result<bool> reserve(std::uint64_t /*size*/) { return false; }
   virtual Result<std::uint64_t> size() const = 0;
   virtual const std::string& path() const = 0;
+  /// Whether path() still leads to this file. Nothing: this file system cannot tell. Any thread.
+  virtual std::optional<bool> is_at_path() const { return std::nullopt; }
   /// Frees the space of a removed file in small steps: some disks hold up all syncs while they free
   /// a large file. Without effect if the file has another name or is open elsewhere. The close
   /// frees what is left. If the removal is not durable, a crash may bring back a shorter file.
@@ -91,6 +94,8 @@ class FileSystem {
   virtual std::uint64_t free_bytes(const std::string& /*path*/) { return UINT64_MAX; }
   /// Whether `path` is a symbolic link. The other functions follow one, except rename and remove.
   virtual bool is_link(const std::string& /*path*/) { return false; }
+  /// Whether a file system is mounted at `path`.
+  virtual bool is_mount_point(const std::string& /*path*/) { return false; }
   /// As lock(), for a file that exists and stays unchanged. nullptr: this file system cannot.
   virtual Result<std::unique_ptr<FileLock>> lock_existing(const std::string& /*path*/) {
     return std::unique_ptr<FileLock>{};

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "proa/base/result.hpp"
@@ -25,8 +26,7 @@ class LogStore {
   /// Reports first and last index, where terms start, the configurations and the commit index hint.
   /// Syncs the log first: after a crash of the process, entries may exist only in the page cache.
   /// It may be called again before the node runs. A start fails as corrupt if the summary
-  /// contradicts itself, or if log and snapshot end earlier than at the last orderly stop and
-  /// LogSummary::rot_cut does not report that.
+  /// contradicts itself. It notices if log and snapshot end earlier than at the last orderly stop.
   virtual Result<LogSummary> open() = 0;
   /// Reads `range` from its start, up to `bytes_max` encoded bytes but at least one entry.
   /// Errors: log_not_found if the first entry is not in the log.
@@ -55,6 +55,15 @@ class LogStore {
   /// succeed for a while. Needs first_within. A store that wraps another one must pass this on. Any
   /// thread.
   virtual bool has_space_for(std::uint64_t /*bytes*/) const { return true; }
+  /// Whether set_aside works. If not, a start with a damaged or missing log fails. After open.
+  virtual bool can_set_aside() const { return false; }
+  /// Keeps the files of a useless log for an operator, so that the next open finds a new log. After
+  /// a crash, open finds the old log or the new one, or fails as corrupt. After open, also one that
+  /// failed as corrupt.
+  virtual Result<void> set_aside() { return fail(Errc::corrupt, "this log cannot be set aside"); }
+  /// False if the next start would not find what is written now: the files were deleted, moved or
+  /// replaced. Nothing: the store cannot tell. Any thread.
+  virtual std::optional<bool> is_in_place() const { return std::nullopt; }
 
   bool is_full() const { return !has_space_for(0); }
 };

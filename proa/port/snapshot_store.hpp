@@ -61,6 +61,11 @@ class SnapshotStore {
   virtual Result<void> remove(const std::string& id) {
     return fail(Errc::io_error, "this snapshot store cannot remove " + id);
   }
+  /// Takes a damaged snapshot off the list, and keeps its files for an operator. It may replace an
+  /// earlier one. Errors: corrupt, if the store cannot; a start that needs this then fails.
+  virtual Result<void> set_aside(const std::string& id) {
+    return fail(Errc::corrupt, "this snapshot store cannot set aside " + id);
+  }
   /// As open, but the source may give damaged bytes. Then a read fails before it gives the last
   /// one.
   virtual Result<OpenSnapshot> open_with_late_check(const std::string& id) const {

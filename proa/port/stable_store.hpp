@@ -25,6 +25,8 @@ class StableStore {
   virtual Result<std::optional<SharedBytes>> get(std::string_view key) const = 0;
   /// Stores all values or none; they are durable on return. Other keys keep their values.
   virtual Result<void> set(std::span<const KeyValue> values) = 0;
+  /// As LogStore::is_in_place. Any thread.
+  virtual std::optional<bool> is_in_place() const { return std::nullopt; }
 };
 
 }  // namespace proa

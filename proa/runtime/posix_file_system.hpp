@@ -40,6 +40,7 @@ class PosixFileSystem : public FileSystem {
   std::uint64_t capacity(const std::string& path) override;
   std::uint64_t free_bytes(const std::string& path) override;
   bool is_link(const std::string& path) override;
+  bool is_mount_point(const std::string& path) override;
 
  private:
   /// Made by the first open, so that a global object is usable before any constructor has run.

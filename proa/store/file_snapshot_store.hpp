@@ -43,6 +43,8 @@ class FileSnapshotStore final : public SnapshotStore {
   Result<OpenSnapshot> open(const std::string& id) const override;
   Result<OpenSnapshot> open_with_late_check(const std::string& id) const override;
   Result<void> remove(const std::string& id) override;
+  /// Renames its directory to `damaged`.
+  Result<void> set_aside(const std::string& id) override;
 
  private:
   class Folder;

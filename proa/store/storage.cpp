@@ -111,10 +111,41 @@ Result<std::shared_ptr<FileLock>> lock_and_mark(FileSystem& files, const std::st
   return locks;
 }
 
+/// A start would take the folder of a disk that is not mounted for lost data. When that disk came
+/// back, it would lack what the server has acknowledged since. So a file notes each mount.
+Result<void> check_mounted(FileSystem& files, const std::string& directory, const char* name) {
+  const std::string folder = store::join(directory, name);
+  const std::string note = folder + ".mounted";
+  PROA_TRY(const bool was_mounted, files.exists(note));
+  if (was_mounted == files.is_mount_point(folder)) return {};
+  if (!was_mounted) {
+    PROA_TRY(files.open(note, OpenMode::create));
+    return files.sync_directory(directory);
+  }
+  PROA_TRY(const bool there, files.exists(folder));
+  if (there) {
+    PROA_TRY(const auto entries, files.list(folder));
+    if (!entries.empty()) return files.remove(note);  // an operator has copied the files here
+  }
+  return refused(Errc::invalid_config,
+                 folder + " had a disk of its own, which is not mounted; mount it. If that disk " +
+                     "is lost for good, mount an empty one or remove the file " + note);
+}
+
 Failure in_use(const std::string& directory, Error why) {
   if (why.code != Errc::busy) return fail(std::move(why));
   return refused(Errc::busy, "the data directory " + directory +
                                  " is in use by another process: " + why.detail);
+}
+
+/// Whether HardState::repair_floor is set.
+Result<bool> is_under_repair(const std::shared_ptr<FileSystem>& files, const std::string& path) {
+  PROA_TRY(const bool there, files->exists(path));
+  if (!there) return false;
+  FileStableStore stable{files, path};
+  PROA_TRY(stable.open_to_read());
+  PROA_TRY(const std::optional<SharedBytes> floor, stable.get("ProaRepairFloor"));
+  return floor && !floor->empty();
 }
 
 template <class Base, class Store>
@@ -132,6 +163,9 @@ Result<Storage> open_storage(const std::shared_ptr<FileSystem>& files, const std
   PROA_TRY(store::make_durable_directory(*files, directory));
   auto locked = lock_and_mark(*files, directory);
   if (!locked) return in_use(directory, std::move(locked).error());
+  PROA_TRY(check_mounted(*files, directory, "log"));
+  PROA_TRY(check_mounted(*files, directory, "snapshots"));
+  options.log.repairs_if_missing = true;
 
   const std::shared_ptr<FileLock> lock = std::move(*locked);
   return Storage{
@@ -154,6 +188,7 @@ Result<StoredState> inspect_storage(const std::shared_ptr<FileSystem>& files,
   }
 
   StoredState state;
+  PROA_TRY(state.is_under_repair, is_under_repair(files, store::join(directory, "stable")));
   PROA_TRY(const bool has_snapshots, files->exists(store::join(directory, "snapshots")));
   if (has_snapshots) {
     const FileSnapshotStore stored{files, directory, {}};

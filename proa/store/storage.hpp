@@ -27,8 +27,8 @@ struct Storage {
 
 /// Locks the directory for this process and creates it if it is missing. Raft::create opens the
 /// stores. Errors, none of which changes stored data: busy, another process uses it;
-/// invalid_config, it holds other files; unsupported_protocol, a newer version wrote it; corrupt;
-/// io_error. Blocking.
+/// invalid_config, it holds other files or lacks a disk that was mounted in it;
+/// unsupported_protocol, a newer version wrote it; corrupt; io_error. Blocking.
 Result<Storage> open_storage(const std::shared_ptr<FileSystem>& files, const std::string& directory,
                              StorageOptions options);
 
@@ -37,6 +37,7 @@ struct StoredState {
   LogPosition last = {};
   Configuration members = {};  ///< the newest that is stored; empty if there is none
   std::vector<std::string> unlisted_snapshots = {};  ///< see SnapshotStore::unlisted
+  bool is_under_repair = false;                      ///< it lacks entries that it has acknowledged
 };
 
 /// Reads the data of a stopped server and changes nothing. Errors: as open_storage and

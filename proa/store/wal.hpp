@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "proa/port/file_system.hpp"
@@ -15,6 +16,9 @@ struct WalOptions {
   std::uint64_t segment_bytes = std::uint64_t{64} << 20;
   /// For the salts of a new log. Use a random one, except in tests that repeat a run.
   std::uint64_t seed = 0;
+  /// Whether a start may take an empty directory for a lost log, and get the entries from the other
+  /// servers. open_storage sets it, since it notices a disk that is not mounted.
+  bool repairs_if_missing = false;
 };
 
 /// Counts since the log was opened.
@@ -28,7 +32,7 @@ struct WalCounters {
   std::uint64_t recycled = 0;          ///< segments kept as spare files
   std::uint64_t removed = 0;           ///< segments deleted
   std::uint64_t footers = 0;           ///< written
-  std::uint64_t torn_tails = 0;        ///< 1 if open() cut a batch that a crash had interrupted
+  std::uint64_t torn_tails = 0;        ///< 1 if open() left out an incomplete last batch
   std::uint64_t tails_copied = 0;  ///< 1 if open() copied the newest segment after a failed sync
   std::uint64_t zero_bytes = 0;  ///< zeros in the blocks after a batch, which later ones overwrite
 };
@@ -54,6 +58,10 @@ class Wal final : public LogStore {
   std::uint64_t bytes() const override;
   std::uint64_t disk_bytes() const override;
   bool has_space_for(std::uint64_t bytes) const override;
+  bool can_set_aside() const override { return !was_empty_ || options_.repairs_if_missing; }
+  /// The segments get the suffix `.damaged`, and replace those of an earlier call.
+  Result<void> set_aside() override;
+  std::optional<bool> is_in_place() const override;
 
   WalCounters counters() const;
 
@@ -76,6 +84,7 @@ class Wal final : public LogStore {
   std::shared_ptr<FileSystem> files_;
   std::string directory_;
   WalOptions options_;
+  bool was_empty_ = false;  ///< open() found a log that was never written to
   std::unique_ptr<Shared> shared_;
   std::unique_ptr<Writer> writer_;  ///< used on the log lane only
 };

@@ -144,6 +144,7 @@ class WalProcess final : public StoreProcess {
 
   Result<void> open() override {
     PROA_TRY(opened_, log_.open());
+    opened_.torn_up_to.reset();  // the expected summary has no incomplete batch
     return {};
   }
   Result<void> carry_out(const History& before, std::uint32_t number) override;

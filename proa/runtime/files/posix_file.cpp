@@ -97,6 +97,16 @@ Result<std::uint64_t> PosixFile::size() const {
   return static_cast<std::uint64_t>(facts.st_size);
 }
 
+std::optional<bool> PosixFile::is_at_path() const {
+  struct stat open = {};
+  struct stat named = {};
+  if (::fstat(fd_.get(), &open) != 0) return std::nullopt;
+  if (::stat(path_.c_str(), &named) == 0)
+    return named.st_dev == open.st_dev && named.st_ino == open.st_ino;
+  if (errno == ENOENT || errno == ENOTDIR) return false;
+  return std::nullopt;
+}
+
 void PosixFile::free_if_removed() {
   direct_.release();
   struct stat facts = {};

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -24,6 +25,7 @@ class PosixFile : public File {
   Result<bool> reserve(std::uint64_t size) override;
   Result<std::uint64_t> size() const override;
   const std::string& path() const override { return path_; }
+  std::optional<bool> is_at_path() const override;
   void free_if_removed() override;
   void drop_from_cache(std::uint64_t offset, std::uint64_t bytes) const override;
 

@@ -305,6 +305,16 @@ bool PosixFileSystem::is_link(const std::string& path) {
   return ::lstat(path.c_str(), &facts) == 0 && S_ISLNK(facts.st_mode);
 }
 
+/// Before Linux 5.8 only the device shows it, so a bind mount of the same disk is missed.
+bool PosixFileSystem::is_mount_point(const std::string& path) {
+  struct statx own = {};
+  struct statx parent = {};
+  if (::statx(AT_FDCWD, path.c_str(), 0, 0, &own) != 0) return false;
+  if ((own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) return true;
+  return ::statx(AT_FDCWD, (path + "/..").c_str(), 0, 0, &parent) == 0 &&
+         (own.stx_dev_major != parent.stx_dev_major || own.stx_dev_minor != parent.stx_dev_minor);
+}
+
 std::size_t PosixFileSystem::block_bytes(const std::string& path) {
   // st_blksize is the preferred size of reads, on some file systems a whole record.
   const std::size_t device = physical_block_bytes(path);

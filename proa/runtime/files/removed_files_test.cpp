@@ -108,5 +108,48 @@ TEST_F(RemovedFiles, ADirectoryWithoutItsLockFileIsStillInUse) {
   EXPECT_TRUE(open_storage(data));
 }
 
+TEST_F(RemovedFiles, TheStoresNoticeThatTheirDirectoryIsMovedOrReplaced) {
+  const std::string data = directory / "data";
+  const Storage storage = open_storage(data).value();
+  ASSERT_TRUE(storage.stable->open() && storage.logs->open());
+  const auto expect_in_place = [&](bool expected) {
+    EXPECT_EQ(storage.logs->is_in_place(), expected);
+    EXPECT_EQ(storage.stable->is_in_place(), expected);
+  };
+  expect_in_place(true);
+  fs::rename(data, directory / "moved");
+  expect_in_place(false);
+  fs::create_directories(data + "/log");
+  for (const auto& entry : fs::recursive_directory_iterator{directory / "moved"})
+    ASSERT_TRUE(
+        entry.is_directory() ||
+        files->open(data / entry.path().lexically_relative(directory / "moved"), OpenMode::create));
+  expect_in_place(false);
+  fs::remove_all(data);
+  fs::rename(directory / "moved", data);
+  expect_in_place(true);
+}
+
+TEST_F(RemovedFiles, ADiskThatIsNotMountedIsNoLostLog) {
+  struct Mounts final : PosixFileSystem {
+    bool is_mount_point(const std::string& path) override { return path == mounted; }
+    std::string mounted;
+  };
+  EXPECT_TRUE(files->is_mount_point("/proc"));
+  const auto mounts = std::make_shared<Mounts>();
+  const std::string data = directory / "data";
+  mounts->mounted = data + "/log";
+  ASSERT_TRUE(open_storage(mounts, data, {}).value().logs->open());
+  EXPECT_FALSE(files->is_mount_point(data + "/log"));
+  fs::rename(data + "/log", directory / "disk");
+  fs::create_directory(data + "/log");
+  const auto unmounted = open_storage(data);
+  ASSERT_FALSE(unmounted);
+  EXPECT_EQ(unmounted.error().code, Errc::invalid_config);
+  EXPECT_TRUE(open_storage(mounts, data, {})) << "an empty disk is mounted there";
+  fs::rename(directory / "disk", data + "/log");
+  EXPECT_TRUE(open_storage(data)) << "the files were copied from the disk";
+}
+
 }  // namespace
 }  // namespace proa

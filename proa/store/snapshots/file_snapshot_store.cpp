@@ -232,11 +232,9 @@ Result<std::unique_ptr<SnapshotSink>> FileSnapshotStore::create(const SnapshotMe
   named.size = 0;
   const std::string prefix =
       std::to_string(meta.last.term.value) + "-" + std::to_string(meta.last.index.value) + "-";
-  std::vector<SnapshotMeta> stored;
   PROA_TRY(const bool has_folder, folder_->files().exists(folder_->root()));
-  if (has_folder) {
-    PROA_TRY(stored, folder_->list_all());
-  }
+  if (!has_folder) PROA_TRY(store::make_durable_directory(folder_->files(), folder_->root()));
+  PROA_TRY(const std::vector<SnapshotMeta> stored, folder_->list_all());
   // A crash may have left one too many. The new snapshot may need its space, or fit without it.
   (void)folder_->remove_old(stored);
   folder_->remove_leftovers();
@@ -312,6 +310,15 @@ Result<void> FileSnapshotStore::remove(const std::string& id) {
     return fail(Errc::snapshot_not_found, folder_->root() + ": no snapshot " + id);
   }
   return folder_->remove_finished(id);
+}
+
+Result<void> FileSnapshotStore::set_aside(const std::string& id) {
+  if (!Folder::is_name(id))
+    return fail(Errc::snapshot_not_found, folder_->root() + ": no snapshot " + id);
+  PROA_TRY(const bool has_earlier, folder_->files().exists(folder_->path(store::kDamagedName)));
+  if (has_earlier) PROA_TRY(folder_->remove_finished(store::kDamagedName));
+  PROA_TRY(folder_->files().rename(folder_->path(id), folder_->path(store::kDamagedName)));
+  return folder_->files().sync_directory(folder_->root());
 }
 
 }  // namespace proa

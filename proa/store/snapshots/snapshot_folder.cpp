@@ -69,10 +69,13 @@ Result<void> FileSnapshotStore::Folder::write_meta(const std::string& name,
 }
 
 Result<std::vector<SnapshotMeta>> FileSnapshotStore::Folder::list_all(Skipped* skipped) const {
-  PROA_TRY(const auto entries, files_->list(root_));
   std::vector<SnapshotMeta> metas;
-  for (const DirectoryEntry& entry : entries) {
+  auto entries = files_->list(root_);
+  if (!entries && !files_->exists(root_).value_or(true)) return metas;
+  if (!entries) return fail(std::move(entries).error());
+  for (const DirectoryEntry& entry : *entries) {
     if (!entry.is_directory || is_unfinished(entry.name)) continue;
+    if (entry.name == store::kDamagedName) continue;
     if (entry.name == "lost+found") continue;  // of a mount; only root may look into it
     PROA_TRY(const bool there, files_->exists(store::join(path(entry.name), kMetaName)));
     if (!there) {

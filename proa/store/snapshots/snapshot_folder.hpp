@@ -14,6 +14,7 @@ namespace proa {
 namespace store {
 inline constexpr const char* kMetaName = "meta.json";
 inline constexpr const char* kStateName = "state.bin";
+inline constexpr const char* kDamagedName = "damaged";  ///< the snapshot that was set aside
 
 /// The directory of a snapshot while it is written or removed.
 inline std::string unfinished_name(const std::string& id) { return id + ".tmp"; }
@@ -44,7 +45,8 @@ class FileSnapshotStore::Folder {
     std::vector<std::string> damaged = {};  ///< why their meta.json cannot be used
   };
   /// All finished snapshots with a valid meta.json, newest first. An I/O error is returned and not
-  /// taken for damage: the log may need this snapshot, and the next try may read it.
+  /// taken for damage: the log may need this snapshot, and the next try may read it. A directory
+  /// that was deleted has no snapshots.
   Result<std::vector<SnapshotMeta>> list_all(Skipped* skipped = nullptr) const;
 
   Result<void> remove_unfinished();  ///< all of them, so no sink may be open

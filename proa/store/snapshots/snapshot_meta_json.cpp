@@ -6,6 +6,7 @@
 #include "proa/base/checksum.hpp"
 #include "proa/base/detail/byte_order.hpp"
 #include "proa/base/detail/hex.hpp"
+#include "proa/model/damage_advice.hpp"
 #include "proa/store/format/json_member.hpp"
 #include "proa/wire/entry_codec.hpp"
 
@@ -234,8 +235,8 @@ Result<MetaFile> decode_meta(std::string_view line) {
   SnapshotMeta& meta = file.meta;
   PROA_TRY(const std::uint64_t version, number(object, "Version"));
   if (version > SnapshotMeta::kVersion) {
-    return fail(Errc::unsupported_protocol, "snapshot version " + std::to_string(version) +
-                                                " is newer than this version reads");
+    return fail(Errc::unsupported_protocol,
+                "snapshot version " + std::to_string(version) + kIsNewerSnapshot);
   }
   meta.version = static_cast<std::int64_t>(version);
   PROA_TRY(meta.id, text(object, "ID"));

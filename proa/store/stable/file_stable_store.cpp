@@ -75,6 +75,19 @@ Result<void> FileStableStore::open() {
   return files_->sync_directory(directory);
 }
 
+Result<void> FileStableStore::open_to_read() {
+  PROA_TRY(file_, files_->open(path_, OpenMode::read));
+  PROA_TRY(const std::uint64_t size, file_->size());
+  slot_bytes_ = size / 2;
+  for (const std::size_t number : {0U, 1U}) {
+    PROA_TRY(Slot slot, read_slot(number));
+    if (slot.state != HeaderState::ok || slot.sequence < sequence_) continue;
+    sequence_ = slot.sequence;
+    values_ = std::move(slot.values);
+  }
+  return {};
+}
+
 /// Takes the values of the newer valid copy and writes them over the other copy.
 Result<void> FileStableStore::settle(const Slot& first, const Slot& second) {
   const bool first_wins = second.state != HeaderState::ok ||
@@ -110,6 +123,7 @@ Result<void> FileStableStore::write_anew(const Values& values, std::uint64_t seq
     (void)files_->remove(unfinished);  // frees its space if the disk is full
     return done;
   }
+  PROA_TRY(file_, files_->open(path_, OpenMode::write));
   return files_->sync_directory(store::parent_of(path_));
 }
 

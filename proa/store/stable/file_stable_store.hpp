@@ -2,6 +2,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "proa/port/file_system.hpp"
@@ -22,9 +23,12 @@ class FileStableStore final : public StableStore {
 
   /// Errors: corrupt if both copies are damaged, unsupported_protocol if a newer program wrote it.
   Result<void> open() override;
+  /// Instead of open, for get alone. Changes nothing; a damaged file has no values.
+  Result<void> open_to_read();
   Result<std::optional<SharedBytes>> get(std::string_view key) const override;
   /// Errors: command_too_large beyond kBytesMax; after an io_error every later set is refused.
   Result<void> set(std::span<const KeyValue> values) override;
+  std::optional<bool> is_in_place() const override { return file_->is_at_path(); }
 
  private:
   using Values = std::map<std::string, SharedBytes, std::less<>>;

@@ -6,6 +6,7 @@
 #include "proa/store/format/directory.hpp"
 #include "proa/store/wal/wal_partly_read.hpp"
 #include "proa/store/wal/wal_read.hpp"
+#include "proa/store/wal/wal_set_aside.hpp"
 #include "proa/store/wal/wal_writer.hpp"
 
 namespace proa {
@@ -57,14 +58,28 @@ Wal::~Wal() = default;
 
 Result<LogSummary> Wal::open() {
   writer_.reset();
+  was_empty_ = false;
   shared_ = std::make_unique<Shared>();
   writer_ = std::make_unique<Writer>(*files_, directory_, options_, *shared_);
   return unless_failed([&]() -> Result<LogSummary> {
     PROA_TRY(LogSummary summary, writer_->open());
     PROA_TRY(recycle_all());
     shared_->last_at_open = summary.log.entries.last;
+    was_empty_ = summary.log.entries.last == LogIndex{};
     return summary;
   });
+}
+
+Result<void> Wal::set_aside() {
+  writer_.reset();
+  shared_.reset();
+  if (was_empty_) return {};
+  return store::set_segments_aside(*files_, directory_);
+}
+
+std::optional<bool> Wal::is_in_place() const {
+  const auto newest = shared_->index.with([](const auto& index) { return index.newest(); });
+  return newest == nullptr ? std::nullopt : newest->file->is_at_path();
 }
 
 /// Runs `change`. After a failure every later change is refused.

@@ -20,9 +20,6 @@ TEST_F(WalDamage, RemovesADamagedLastBatch) {
   start();
   EXPECT_EQ(last(), LogIndex{2});
   EXPECT_EQ(log_->counters().torn_tails, 1U);
-  const auto bytes = content(0);
-  EXPECT_TRUE(std::all_of(bytes.begin() + kFirstBatch + 2 * kBlock, bytes.end(),
-                          [](std::byte b) { return b == std::byte{}; }));
   write(3, 4, Term{2});
   restart();
   EXPECT_EQ(last(), LogIndex{4});

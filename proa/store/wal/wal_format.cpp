@@ -103,6 +103,17 @@ bool resembles_batch_of(ByteView bytes, std::uint64_t sequence) {
   return reader.u64() == sequence && !reader.failed();
 }
 
+bool resembles(ByteView bytes, const BatchHeader& expected) {
+  ByteReader reader(bytes);
+  const bool magic = reader.u32() == kBatchHeader.magic;
+  reader.raw(12);  // format, size and kind
+  const bool segment = reader.u64() == expected.segment;
+  const bool batch = reader.u64() == expected.batch;
+  reader.raw(40);  // first index to term_before
+  const bool chain = reader.u32() == expected.previous_chain;
+  return !reader.failed() && std::ranges::count(std::array{magic, segment, batch, chain}, true) > 1;
+}
+
 std::uint32_t begin_chain(const BatchHeader& header) {
   return crc32c(chained(header), header.previous_chain);
 }

@@ -75,6 +75,11 @@ std::optional<BatchHeader> decode_batch_header(ByteView bytes, std::uint32_t see
 /// the salt.
 bool resembles_batch_of(ByteView bytes, std::uint64_t sequence);
 
+/// Whether the bytes are a header, perhaps a damaged one, of the batch with the `segment`, `batch`
+/// and `previous_chain` of `expected`. Two of these and the magic must match: an old batch in a
+/// recycled segment has only the magic.
+bool resembles(ByteView bytes, const BatchHeader& expected);
+
 /// The chain value after the header fields. Continue it over the entries.
 std::uint32_t begin_chain(const BatchHeader& header);
 

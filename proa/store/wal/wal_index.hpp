@@ -25,6 +25,9 @@ struct BatchPlace {
 class WalIndex {
  public:
   void add_segment(std::shared_ptr<const Segment> segment);  ///< append() adds to the newest
+  std::shared_ptr<const Segment> newest() const {
+    return parts_.empty() ? nullptr : parts_.back().segment;
+  }
   struct Appended {
     LogIndex first = {};
     std::uint64_t count = 0;

@@ -4,6 +4,8 @@
 
 #include "proa/model/damage_advice.hpp"
 #include "proa/store/format/directory.hpp"
+#include "proa/store/wal/wal_set_aside.hpp"
+#include "proa/store/wal/wal_torn_batch.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::store {
@@ -58,7 +60,6 @@ class Recovery {
   bool continues(const FoundBatch& batch) const;
   Result<bool> end_of_log(const FoundBatch& batch);
   Result<void> settle();
-  Result<void> cut_torn_tail();
   Result<void> fill_last_block();
   Result<void> repair_headers();
   Result<void> make_durable();
@@ -69,6 +70,10 @@ class Recovery {
 
   const Segment& segment() const { return *log_.tail.segment; }
   bool is_last() const { return at_ + 1 == candidates_.size(); }
+  /// With the first block of an incomplete batch, which the next start must find too.
+  std::uint64_t kept_bytes() const {
+    return log_.tail.end + (log_.tail.torn_up_to ? segment().header.block_bytes : 0);
+  }
   Failure corrupt(std::uint64_t offset, const std::string& what) const;
 
   FileSystem& files_;
@@ -94,13 +99,16 @@ Result<RecoveredWal> Recovery::run() {
 
 Result<LogSummary> Recovery::inspect() {
   PROA_TRY(read());
-  return log_.outline.summary();
+  return log_.summary();
 }
 
 Result<void> Recovery::read() {
   PROA_TRY(find_candidates());
+  PROA_TRY(check_none_half_aside(files_, directory_));
   PROA_TRY(discard_unfinished());
-  if (!candidates_.empty()) PROA_TRY(replay());
+  if (candidates_.empty()) return {};
+  PROA_TRY(replay());
+  PROA_TRY(log_.tail.torn_up_to, find_torn_batch(log_.tail));
   return {};
 }
 
@@ -296,7 +304,7 @@ bool Recovery::continues(const FoundBatch& batch) const {
          batch.header.previous_chain == log_.tail.last_chain;
 }
 
-/// A last batch that does not continue the log was interrupted by a crash and never acknowledged.
+/// A last batch that does not continue the log may have been interrupted by a crash.
 /// If a later batch follows, or if it is complete, it is corruption.
 Result<bool> Recovery::end_of_log(const FoundBatch& batch) {
   const Tail& tail = log_.tail;
@@ -365,7 +373,7 @@ Result<void> Recovery::settle() {
   for (std::size_t i = 0; i < start_; ++i)
     log_.unneeded.push_back(candidates_[i].found.segment);
   if (log_.tail.segment != nullptr) {
-    PROA_TRY(cut_torn_tail());
+    if (!log_.tail.torn_up_to) PROA_TRY(clear_next_block(log_.tail));
     PROA_TRY(fill_last_block());
     PROA_TRY(repair_headers());
     log_.tail.has_older_format = candidates_.back().found.has_older_format;
@@ -395,7 +403,7 @@ Result<void> Recovery::copy_tail() {
   Segment& tail = *log_.tail.segment;
   const std::string copy = join(directory_, kCopy);
   const std::string path = join(directory_, tail.name);
-  PROA_TRY(tail.file->truncate(log_.tail.end));  // frees space for the copy
+  PROA_TRY(tail.file->truncate(kept_bytes()));  // frees space for the copy
   if (auto written = write_tail_to(copy); !written) {
     (void)files_.remove(copy);  // frees its space if the disk is full
     return written;
@@ -410,8 +418,8 @@ Result<void> Recovery::write_tail_to(const std::string& path) {
   const Segment& tail = *log_.tail.segment;
   PROA_TRY(const auto file, files_.open(path, OpenMode::create));
   PROA_TRY(file->truncate(0));
-  for (std::uint64_t at = 0; at < log_.tail.end; at += kCopyBytes) {
-    std::vector<std::byte> bytes(std::min(kCopyBytes, log_.tail.end - at));
+  for (std::uint64_t at = 0; at < kept_bytes(); at += kCopyBytes) {
+    std::vector<std::byte> bytes(std::min(kCopyBytes, kept_bytes() - at));
     PROA_TRY(read_padded(*tail.file, at, bytes));
     PROA_TRY(file->write_at(at, ByteView{bytes}));
   }
@@ -422,7 +430,7 @@ Result<void> Recovery::write_tail_to(const std::string& path) {
 /// file grows with each write instead.
 Result<void> Recovery::regain_space() {
   File& file = *log_.tail.segment->file;
-  if (!extend_tail()) PROA_TRY(file.truncate(log_.tail.end));
+  if (!extend_tail()) PROA_TRY(file.truncate(kept_bytes()));
   return file.sync();
 }
 
@@ -432,24 +440,9 @@ Result<void> Recovery::extend_tail() {
   PROA_TRY(const bool reserved, file.reserve(size));
   if (reserved) return {};
   const std::vector<std::byte> zeros(kCopyBytes);
-  for (std::uint64_t at = log_.tail.end; at < size; at += kCopyBytes)
+  for (std::uint64_t at = kept_bytes(); at < size; at += kCopyBytes)
     PROA_TRY(file.write_at(at, ByteView{zeros}.first(std::min(kCopyBytes, size - at))));
   return {};
-}
-
-/// Zeroes the block after the log, so that a later start does not find the removed batch.
-Result<void> Recovery::cut_torn_tail() {
-  const Tail& tail = log_.tail;
-  const SegmentHeader& header = segment().header;
-  if (tail.sealed || tail.end + header.block_bytes > header.data_bytes) return {};
-  std::vector<std::byte> block(header.block_bytes);
-  PROA_TRY(read_padded(*tail.segment->file, tail.end, block));
-  if (std::all_of(block.begin(), block.end(), [](std::byte b) { return b == std::byte{}; })) {
-    return {};
-  }
-  log_.torn_tail = resembles_batch_of(block, header.sequence);
-  std::fill(block.begin(), block.end(), std::byte{});
-  return tail.segment->file->write_at(tail.end, ByteView{block});
 }
 
 /// A segment without reserved space grows while it is written. If the process was killed during
@@ -483,10 +476,9 @@ Result<RecoveredWal> recover_wal(FileSystem& files, const std::string& directory
   PROA_TRY(RecoveredWal first, Recovery(files, directory).run());
   if (!first.tail_copied) return first;
   // The kernel may have dropped the unwritten pages between their check and the copy.
-  const bool torn_tail = std::exchange(first, {}).torn_tail;  // closes its files
+  first = {};  // closes its files
   PROA_TRY(RecoveredWal copied, Recovery(files, directory).run());
   copied.tail_copied = true;
-  copied.torn_tail = copied.torn_tail || torn_tail;
   return copied;
 }
 

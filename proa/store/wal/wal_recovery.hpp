@@ -25,7 +25,8 @@ struct Tail {
   std::uint64_t last_batch = 0;  ///< sequence
   std::uint32_t last_chain = 0;
   bool sealed = false;
-  bool has_older_format = false;  ///< in a copy of its header
+  bool has_older_format = false;            ///< in a copy of its header
+  std::optional<LogIndex> torn_up_to = {};  ///< set while an incomplete batch lies at `end`
 };
 
 struct RecoveredWal {
@@ -36,7 +37,12 @@ struct RecoveredWal {
   std::vector<FullSegment> without_footer = {};
   std::vector<std::shared_ptr<const Segment>> unneeded = {};  ///< oldest first
   bool tail_copied = false;                                   ///< after a failed sync
-  bool torn_tail = false;  ///< an incomplete last batch was removed
+
+  LogSummary summary() const {
+    LogSummary summary = outline.summary();
+    summary.torn_up_to = tail.torn_up_to;
+    return summary;
+  }
 };
 
 /// Creates the file `sync-failed`. After a failed sync the kernel may hold pages that are not on
@@ -44,7 +50,7 @@ struct RecoveredWal {
 /// segment instead of syncing it.
 void note_failed_sync(FileSystem& files, const std::string& directory);
 
-/// Replays the segments of `directory`, removes an incomplete last batch, and makes the reported
+/// Replays the segments of `directory`, leaves out an incomplete last batch, and makes the reported
 /// log durable. Errors: corrupt and unsupported_protocol, before any change; io_error.
 Result<RecoveredWal> recover_wal(FileSystem& files, const std::string& directory);
 

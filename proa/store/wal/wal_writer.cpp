@@ -6,6 +6,7 @@
 #include "proa/base/checksum.hpp"
 #include "proa/base/random.hpp"
 #include "proa/store/format/directory.hpp"
+#include "proa/store/wal/wal_torn_batch.hpp"
 #include "proa/wire/entry_codec.hpp"
 
 namespace proa::store {
@@ -43,6 +44,7 @@ Result<LogSummary> WalWriter::open() {
   data_bytes_ = round_up(std::max<std::uint64_t>(segment_bytes(), 8 * block_bytes_), block_bytes_);
 
   PROA_TRY(RecoveredWal log, recover_wal(files_, directory_));
+  LogSummary summary = log.summary();
   outline_ = std::move(log.outline);
   tail_ = std::move(log.tail);
   zeros_.resize(tail_.segment == nullptr
@@ -54,7 +56,7 @@ Result<LogSummary> WalWriter::open() {
     work.data_bytes = data_bytes_;
     work.full = {log.without_footer.begin(), log.without_footer.end()};
     work.unneeded = {log.unneeded.begin(), log.unneeded.end()};
-    work.counters.torn_tails = log.torn_tail ? 1 : 0;
+    work.counters.torn_tails = summary.torn_up_to ? 1 : 0;
     work.counters.tails_copied = log.tail_copied ? 1 : 0;
   });
   shared_.spares = std::make_unique<SpareSegments>(files_, directory_, data_bytes_);
@@ -63,7 +65,7 @@ Result<LogSummary> WalWriter::open() {
   if (tail_.segment == nullptr) PROA_TRY(begin_segment(0));
   release_unneeded();
   publish_room();
-  return outline_.summary();
+  return summary;
 }
 
 /// A log keeps a few segments that hold little or nothing, which must not fill a small disk.
@@ -156,6 +158,7 @@ Result<std::uint64_t> WalWriter::append(BatchHeader header, const EntryView& ent
 /// One write of whole blocks and one sync.
 Result<void> WalWriter::write_batch(BatchHeader& header, wire::ShortenedEntries entries) {
   if (tail_.has_older_format) PROA_TRY(raise_format());
+  if (tail_.torn_up_to) PROA_TRY(remove_torn_batch());
   header.segment = tail_.segment->header.sequence;
   header.batch = tail_.last_batch + 1;
   header.bytes = entries.bytes;
@@ -186,6 +189,13 @@ Result<void> WalWriter::write_batch(BatchHeader& header, wire::ShortenedEntries 
   tail_.last_batch = header.batch;
   tail_.last_chain = header.chain;
   return {};
+}
+
+/// Otherwise a power cut in the next write could complete it.
+Result<void> WalWriter::remove_torn_batch() {
+  PROA_TRY(clear_next_block(tail_));
+  tail_.torn_up_to.reset();
+  return tail_.segment->file->sync();
 }
 
 /// An older version must refuse the segment by its header. Behind a damaged batch it would not

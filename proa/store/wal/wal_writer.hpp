@@ -49,6 +49,7 @@ class WalWriter {
   Result<std::uint64_t> append(BatchHeader header, const EntryView& entries,
                                const EntriesSummary& summary);
   Result<void> write_batch(BatchHeader& header, wire::ShortenedEntries entries);
+  Result<void> remove_torn_batch();
   Result<void> raise_format();
   std::uint64_t end_of_zeros(std::uint64_t next_batch) const;
   Result<void> make_room(std::uint64_t bytes);
