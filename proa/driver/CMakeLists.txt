@@ -8,7 +8,7 @@ proa_library(driver
           callers/inbox.cpp callers/pending_callers.cpp callers/pending_entries.cpp callers/queries.cpp
           forward/call_forwarder.cpp forward/command_forwarder.cpp forward/command_queue.cpp
           forward/leader_link.cpp
-          log/hard_state.cpp log/log_cache.cpp log/log_writer.cpp log/read_entries.cpp log/slow_writes.cpp
+          log/data_watch.cpp log/hard_state.cpp log/log_cache.cpp log/log_writer.cpp log/read_entries.cpp log/slow_writes.cpp
           peers/header_check.cpp peers/open_requests.cpp peers/peer_link.cpp peers/peer_links.cpp
           rounds/cluster_clock.cpp rounds/proposal_batcher.cpp rounds/proposer.cpp
           rounds/round_times.cpp

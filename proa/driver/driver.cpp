@@ -55,7 +55,8 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
                  .bytes_max = parts_.config.inbox_bytes_max,
                  .sizes = parts_.round_sizes,
                  .metrics = parts_.config.metrics,
-                 .logger = parts_.config.logger},
+                 .logger = parts_.config.logger,
+                 .data_watch = &data_watch_},
                 {.core = core_,
                  .log_cache = log_cache_,
                  .callers = callers_,
@@ -200,6 +201,7 @@ void Driver::end_input() {
   const Instant now = parts_.runtime->now();
   drop_unwanted(now);
   if (lacks_state(core_.repair())) fail_callers_without_state();
+  data_watch_.check(now);
   proposer_.propose(now);
   core::Effects effects = core_.take_effects();
   follow_view(now);
@@ -211,6 +213,7 @@ void Driver::end_input() {
   carrying_out_ = false;
   if (effects.cannot_apply) fail_unapplied(cannot_apply_error(view_));  // with this turn's reads
   fail_if_disk_hangs(now);
+  if (data_watch_.is_lost()) follow_lost_data(now);
   links_.follow(view_);
   installer_.on_term(view_.term);
   leave_if_due();
@@ -275,6 +278,7 @@ void Driver::carry_out(core::Effects& effects) {
     PROA_ASSERT(entries.has_value());
     snapshot_taker_.on_appended(kWriteBytesMin + entries->encoded_bytes());
     writer_.add(*std::move(effects.write), *std::move(entries), core_.leads());
+    writer_.note_members(view_.latest_configuration, parts_.config.local_id);
   }
   writer_.start_unless_short();
 
@@ -293,8 +297,8 @@ void Driver::carry_out(core::Effects& effects) {
   if (core_.leads()) apply_next();
   writer_.start_next();
   start_restores(effects);
-  if (effects.compact) writer_.truncate_prefix(*effects.compact);
-  if (!user_restore_.busy()) snapshot_taker_.start_next();
+  if (effects.compact && !data_watch_.is_lost()) writer_.truncate_prefix(*effects.compact);
+  if (!user_restore_.busy()) snapshot_taker_.start_next(data_watch_.is_lost());
   apply_next();
   for (core::Completion& completion : effects.complete) {
     if (completion.error) name_published(*completion.error);
@@ -400,6 +404,7 @@ void Driver::send(core::Send message) {
     return requests_.answer(answer->to, std::move(answer->reply));
   }
   auto& request = std::get<core::SendRequest>(message);
+  if (data_watch_.is_lost() && !core_.leads()) return;  // its own vote would be on no disk
   if (PeerLink* link = link_to(request.to)) link->send(std::move(request));
 }
 

@@ -13,6 +13,7 @@
 #include "proa/driver/forward/command_forwarder.hpp"
 #include "proa/driver/forward/follower_order.hpp"
 #include "proa/driver/load_metrics.hpp"
+#include "proa/driver/log/data_watch.hpp"
 #include "proa/driver/log/log_cache.hpp"
 #include "proa/driver/log/log_writer.hpp"
 #include "proa/driver/peers/header_check.hpp"
@@ -171,6 +172,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   Promise<LogIndex> index_for(const ServerId& follower, LogIndex committed, OnIndex done);
 
   // driver_requests.cpp
+  void follow_lost_data(Instant now);
   Result<void> check_sender(const Sender& sender, const MessageHeader& header);
   void note_leader(Term term, const MessageHeader& header);
   void on_request(Request&& request, Respond respond) override;
@@ -210,6 +212,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   ClusterId cluster_of_leader_ = {};
   OpenRequests requests_;
   LogWriter writer_;
+  DataWatch data_watch_{parts_.logs, parts_.stable, parts_.config.logger};
   Queries queries_;
   PendingCallers callers_;
   FollowerOrder follower_order_;

@@ -2,9 +2,33 @@
 #include <utility>
 
 #include "proa/driver/driver.hpp"
+#include "proa/driver/log/hard_state.hpp"
 #include "proa/driver/turn/errors.hpp"
 
 namespace proa::driver {
+namespace {
+
+/// Whether the reply would promise data or a vote. Reads and backups need the other requests.
+bool needs_disk(const Request& request) {
+  const auto* append = std::get_if<AppendEntriesRequest>(&request);
+  if (append == nullptr) return true;
+  bool has_data = false;
+  append->entries.for_each([&](const Entry& entry) {
+    has_data = has_data || (entry.kind != EntryKind::noop && entry.kind != EntryKind::barrier);
+  });
+  return has_data;
+}
+
+}  // namespace
+
+/// A follower gets no further commands, so its callers must not wait for them.
+void Driver::follow_lost_data(Instant now) {
+  if (!core_.leads()) return fail_unapplied(DataWatch::refusal());
+  const bool has_successor =
+      has_other_voter(view_.latest_configuration.configuration, parts_.config.local_id);
+  if (has_successor && data_watch_.is_hand_over_due(now))
+    step(core::TransferRequested{.id = callers_.new_ids()});
+}
 
 /// Reports each refused sender once: it repeats its requests many times a second.
 Result<void> Driver::check_sender(const Sender& sender, const MessageHeader& header) {
@@ -33,6 +57,8 @@ void Driver::on_request(Request&& request, Respond respond) {
     return respond(Reply{RequestPreVoteReply{
         .header = {.cluster = core_.cluster(), .server = parts_.config.local_id}}});
   }
+  if (data_watch_.check(parts_.runtime->now()) && needs_disk(request))
+    return respond(fail(DataWatch::refusal()));
   if (const auto* append = std::get_if<AppendEntriesRequest>(&request))
     note_leader(append->term, append->header);
   requests_.receive(std::move(request), std::move(respond));
@@ -44,7 +70,9 @@ void Driver::on_snapshot(InstallSnapshotRequest&& request, std::shared_ptr<ByteP
     state->stop(shutdown_error(Outcome::not_executed));
     return respond(fail(shutdown_error(Outcome::not_executed)));
   }
-  if (Result<void> checked = check_sender(request.leader, request.header); !checked) {
+  Result<void> checked = check_sender(request.leader, request.header);
+  if (checked && data_watch_.check(parts_.runtime->now())) checked = fail(DataWatch::refusal());
+  if (!checked) {
     state->stop(checked.error());
     return respond(fail(std::move(checked).error()));
   }

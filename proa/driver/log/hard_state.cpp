@@ -107,10 +107,16 @@ Result<void> check_server_id(const StableStore& store, const ServerId& id) {
                                         "it its own directory or its own id");
 }
 
-Result<void> save_server_id(StableStore& store, const ServerId& id) {
+Result<void> save_server_id(StableStore& store, const ServerId& id, std::uint64_t owner) {
   PROA_TRY(const std::string stored, load_text(store, kServerIdKey));
-  if (stored == id.value) return {};
-  return store.set(std::array{text(kServerIdKey, id.value)});
+  PROA_TRY(const std::uint64_t stored_owner, storage_owner(store));
+  if (stored_owner != 0) owner = stored_owner;
+  if (stored == id.value && stored_owner == owner) return {};
+  return store.set(std::array{text(kServerIdKey, id.value), number(kStorageOwnerKey, owner)});
+}
+
+Result<std::uint64_t> storage_owner(const StableStore& store) {
+  return load_number(store, kStorageOwnerKey);
 }
 
 ClusterId cluster_of(const Configuration& configuration) {
@@ -152,7 +158,7 @@ Result<void> begin_recovery(StableStore& store, Term last) {
 }
 
 Result<void> end_recovery(StableStore& store) {
-  return store.set(std::array{number(kRecoveringKey, 0)});
+  return store.set(std::array{number(kRecoveringKey, 0), number(kOtherVoterKey, 0)});
 }
 
 Result<void> check_no_recovery(const StableStore& store) {
@@ -179,14 +185,43 @@ Result<void> check_log(const StableStore& store, const LogSummary& log) {
           kDamageAdvice);
 }
 
-Result<void> note_log(StableStore& store) {
+bool has_other_voter(const Configuration& configuration, const ServerId& self) {
+  return configuration.voters() > (configuration.has_vote(self) ? 1U : 0U);
+}
+
+Result<void> note_log(StableStore& store, std::optional<bool> other_voter) {
   PROA_TRY(const std::uint64_t begun, load_number(store, kLogBegunKey));
-  if (begun != 0) return {};
-  return store.set(std::array{number(kLogBegunKey, 1)});
+  PROA_TRY(const std::uint64_t noted, load_number(store, kOtherVoterKey));
+  const std::uint64_t other = other_voter.value_or(noted != 0) ? 1 : 0;
+  if (begun != 0 && other == noted) return {};
+  return store.set(std::array{number(kLogBegunKey, 1), number(kOtherVoterKey, other)});
+}
+
+Result<bool> has_other_voter(const StableStore& store) {
+  PROA_TRY(const std::uint64_t noted, load_number(store, kOtherVoterKey));
+  PROA_TRY(const std::optional<LogPosition> floor, load_position(store, kRepairFloorKey));
+  return noted != 0 || floor.has_value();
+}
+
+Result<void> raise_repair_floor(StableStore& store, LogPosition floor) {
+  PROA_TRY(const std::optional<LogPosition> before, load_position(store, kRepairFloorKey));
+  return store.set(
+      std::array{term_and_index(kRepairFloorKey, std::max(before, std::optional{floor})),
+                 number(kLogBegunKey, 0)});
+}
+
+Result<bool> had_log(const StableStore& store) {
+  PROA_TRY(const std::uint64_t begun, load_number(store, kLogBegunKey));
+  PROA_TRY(const std::optional<LogPosition> floor, load_position(store, kRepairFloorKey));
+  return begun != 0 || floor.has_value();
 }
 
 Result<void> note_log_end(StableStore& store, LogPosition last) {
   return store.set(std::array{term_and_index(kLogEndKey, last)});
+}
+
+Result<std::optional<LogPosition>> noted_log_end(const StableStore& store) {
+  return load_position(store, kLogEndKey);
 }
 
 /// A later term is enough, as in an election: an older release keeps the note when it runs the
@@ -194,9 +229,10 @@ Result<void> note_log_end(StableStore& store, LogPosition last) {
 Result<std::optional<std::string>> loss_since_stop(const StableStore& store, const LogSummary& log,
                                                    const std::optional<SnapshotMeta>& snapshot) {
   PROA_TRY(const std::optional<LogPosition> noted, load_position(store, kLogEndKey));
+  PROA_TRY(const std::optional<LogPosition> floor, load_position(store, kRepairFloorKey));
   LogPosition last = snapshot ? snapshot->last : LogPosition{};
   if (!log.log.entries.empty()) last = std::max(last, core::TermIndex{log.log}.last());
-  if (!noted || *noted <= last || log.rot_cut) return std::optional<std::string>{};
+  if (noted <= floor || *noted <= last || log.rot_cut) return std::optional<std::string>{};
   return std::optional{"the log ended at " + to_string(*noted) +
                        " (term/index) when this server stopped, and now ends at " +
                        to_string(last) + ": entries that it acknowledged may be damaged or lost"};

@@ -26,6 +26,8 @@ inline constexpr const char* kRecoveredFromKey = "ProaRecoveredFrom";
 inline constexpr const char* kRecoveringKey = "ProaRecovering";
 inline constexpr const char* kLogBegunKey = "ProaLogBegun";
 inline constexpr const char* kLogEndKey = "ProaLogEnd";
+inline constexpr const char* kOtherVoterKey = "ProaOtherVoter";
+inline constexpr const char* kStorageOwnerKey = "ProaStorageOwner";
 
 /// Saves the whole state in one atomic step.
 Result<void> save(StableStore& store, const HardState& state);
@@ -34,7 +36,9 @@ Result<HardState> load_hard_state(const StableStore& store);
 
 /// Checks that the data belongs to server `id`. Errors: invalid_config, if it is another server's.
 Result<void> check_server_id(const StableStore& store, const ServerId& id);
-Result<void> save_server_id(StableStore& store, const ServerId& id);
+/// With it `owner`, the number for Fsm::claim_storage, unless one is stored.
+Result<void> save_server_id(StableStore& store, const ServerId& id, std::uint64_t owner = 0);
+Result<std::uint64_t> storage_owner(const StableStore& store);  ///< 0: none yet
 
 /// The identity of the cluster that `configuration` founds. The order of its servers does not
 /// matter, so servers that are bootstrapped one by one agree.
@@ -57,8 +61,17 @@ Result<void> check_no_recovery(const StableStore& store);
 /// Nothing was ever written to the log. An emptied log still knows its next index.
 bool is_untouched(const LogSummary& log);
 
-/// Notes in the stable store that the log holds something durable.
-Result<void> note_log(StableStore& store);
+/// Whether a server other than `self` has a vote, so that it can lead a repair.
+bool has_other_voter(const Configuration& configuration, const ServerId& self);
+/// Notes in the stable store that the log holds something durable. With `other_voter` also that
+/// fact of its newest configuration: a start needs it when it cannot read the log.
+Result<void> note_log(StableStore& store, std::optional<bool> other_voter = {});
+/// As noted; false if nothing is. A server under repair had one, whatever its log says so far.
+Result<bool> has_other_voter(const StableStore& store);
+/// Raises HardState::repair_floor to at least `floor`, and forgets note_log() in the same step.
+Result<void> raise_repair_floor(StableStore& store, LogPosition floor);
+/// Whether the server has had entries, whatever is left of its log.
+Result<bool> had_log(const StableStore& store);
 /// Errors: corrupt, if note_log() was called but the log was never written to. Then the log was
 /// lost or replaced.
 Result<void> check_log(const StableStore& store, const LogSummary& log);
@@ -66,7 +79,8 @@ Result<void> check_log(const StableStore& store, const LogSummary& log);
 /// Notes the last durable entry of a server that stops. A log store cannot tell damage at its end
 /// from a write that a crash has interrupted.
 Result<void> note_log_end(StableStore& store, LogPosition last);
-/// Describes the loss if both `log` and `snapshot` end before the noted entry.
+Result<std::optional<LogPosition>> noted_log_end(const StableStore& store);
+/// Describes the loss if `log`, `snapshot` and the repair floor all end before the noted entry.
 Result<std::optional<std::string>> loss_since_stop(const StableStore& store, const LogSummary& log,
                                                    const std::optional<SnapshotMeta>& snapshot);
 /// Call it before the log changes: a leader may replace the noted entry by one of an older term.

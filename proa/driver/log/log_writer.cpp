@@ -23,6 +23,7 @@ struct LogWriter::Job {
   LogBatch batch = {};
   bool leads = false;
   bool begins_log = false;
+  std::optional<bool> other_voter = {};
   Instant begun = {};
   Duration took = {};  ///< on the lane
   Result<void> result = {};
@@ -42,7 +43,7 @@ struct LogWriter::Job {
   Result<void> store() const {
     if (hard_state) PROA_TRY(save(*parts->stable, *hard_state));
     if (changes_log()) PROA_TRY(parts->logs->write(batch));
-    if (begins_log) PROA_TRY(note_log(*parts->stable));
+    if (begins_log || other_voter) PROA_TRY(note_log(*parts->stable, other_voter));
     if (parts->probe != nullptr) parts->probe->persisted(hard_state, batch);
     return {};
   }
@@ -71,6 +72,14 @@ void LogWriter::add(core::Write write, EntryView entries, bool leads) {
                                                .leads = leads}));
 }
 
+void LogWriter::note_members(const ConfigurationAt& latest, const ServerId& self) {
+  Job& job = *waiting_.back();
+  const bool removes = job.batch.truncate_from || job.batch.restart_after;
+  if ((latest.index == noted_members_ && !removes) || !job.changes_log()) return;
+  noted_members_ = latest.index;
+  job.other_voter = has_other_voter(latest.configuration, self);
+}
+
 /// Two writes may be joined if the later one only appends. Neither is acknowledged before the sync.
 bool LogWriter::joins(const Job& earlier, const Job& later) {
   const std::size_t bytes =
@@ -87,6 +96,7 @@ void LogWriter::start_next() {
     job->batch.entries.append(waiting_.front()->batch.entries);
     job->batch.commit_hint = waiting_.front()->batch.commit_hint;
     job->ticket = waiting_.front()->ticket;
+    if (waiting_.front()->other_voter) job->other_voter = waiting_.front()->other_voter;
     waiting_.pop_front();
   }
   running_ = job;

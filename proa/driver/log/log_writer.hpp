@@ -48,6 +48,8 @@ class LogWriter {
 
   /// `leads`: the entries are those of this server as the leader.
   void add(core::Write write, EntryView entries, bool leads);
+  /// After add: the newest configuration once that write is done. See note_log.
+  void note_members(const ConfigurationAt& latest, const ServerId& self);
   /// Starts the next write if one waits and none is running. The write may run inline.
   void start_next();
   /// The same, but only a write that does not run inline.
@@ -78,6 +80,7 @@ class LogWriter {
   void prepare();
 
   bool log_is_untouched_;
+  LogIndex noted_members_ = {};             ///< the index of that configuration
   std::shared_ptr<const DiskParts> parts_;  ///< tasks of the lane share it
   Surroundings around_;
   SlowWrites slow_writes_;

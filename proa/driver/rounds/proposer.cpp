@@ -31,9 +31,18 @@ void Proposer::propose(Instant now) {
   std::erase_if(submitted_, [](const Proposal& proposal) { return is_given_up(proposal.waiter); });
   const bool may_begin_round = wanted != ProposalBatcher::kNoRound;
   if (around_.forwarder != nullptr && may_begin_round) around_.forwarder->route(submitted_);
+  if (leads && parts_.data_watch != nullptr && parts_.data_watch->is_lost()) refuse_commands();
   if (!submitted_.empty() && leads && !fits_on_disk()) return refuse_for_full_disk(now);
   if (!submitted_.empty()) return step_proposals();
   if (wanted > 1 && may_begin_round) pause_.arm(batcher_.wait_ends());
+}
+
+/// A backup needs a barrier.
+void Proposer::refuse_commands() {
+  std::vector<Proposal> refused;
+  for (Proposal& proposal : std::exchange(submitted_, {}))
+    (proposal.kind == EntryKind::barrier ? submitted_ : refused).push_back(std::move(proposal));
+  if (!refused.empty()) fail_all(std::move(refused), DataWatch::refusal());
 }
 
 bool Proposer::fits_on_disk() const {

@@ -8,6 +8,7 @@
 #include "proa/driver/callers/inbox.hpp"
 #include "proa/driver/callers/pending_callers.hpp"
 #include "proa/driver/forward/command_forwarder.hpp"
+#include "proa/driver/log/data_watch.hpp"
 #include "proa/driver/log/log_cache.hpp"
 #include "proa/driver/rounds/cluster_clock.hpp"
 #include "proa/driver/rounds/proposal_batcher.hpp"
@@ -26,6 +27,7 @@ struct ProposerParts {
   RoundSizes sizes = {};
   std::shared_ptr<MetricsSink> metrics = std::make_shared<NullMetricsSink>();
   std::shared_ptr<Logger> logger = std::make_shared<NullLogger>();
+  const DataWatch* data_watch = nullptr;  ///< must outlive the proposer
 };
 
 /// Takes proposals from the inbox in rounds, gives them to the core, and encodes the entries that
@@ -73,6 +75,7 @@ class Proposer {
  private:
   std::size_t proposals_min(Instant now, const Inbox::Held& waiting);
   void report_waiting(std::size_t proposals);
+  void refuse_commands();
   bool fits_on_disk() const;
   void refuse_for_full_disk(Instant now);
   void step_proposals();

@@ -163,11 +163,15 @@ void SnapshotTaker::open(std::string id, Promise<OpenSnapshot> promise) {
         std::move(promise), fail(busy_error("too many snapshots are being opened already")));
   }
   const std::uint64_t number = ++newest_opening_;
+  const bool is_newest = id.empty();
   opening_.emplace(number, std::move(promise));
   around_.snapshot_lane.post(lane_task(
       parts_.runtime,
       [id = std::move(id), snapshots = parts_.snapshots] { return open_in(*snapshots, id); },
-      lifetime_.guard([this, number](Result<OpenSnapshot> opened) {
+      lifetime_.guard([this, number, is_newest](Result<OpenSnapshot> opened) {
+        const bool is_gone = !opened && (opened.error().code == Errc::snapshot_not_found ||
+                                         opened.error().code == Errc::corrupt);
+        if (is_gone && is_newest && has_snapshot()) replace_newest();
         around_.turn.complete_at_turn_end(std::move(opening_.extract(number).mapped()),
                                           std::move(opened));
       })));
@@ -181,13 +185,14 @@ void SnapshotTaker::replace_newest() {
 
 /// If the committed configuration comes from an entry that is not applied yet, a later turn tries
 /// again.
-void SnapshotTaker::start_next() {
+void SnapshotTaker::start_next(bool data_is_lost) {
   if (waits_for_log_ != nullptr) return write_if_durable(current_point_());
+  if (data_is_lost && waiting_.empty() && !replaces_) return;
   if (busy_ || (!due_ && !replaces_ && waiting_.empty())) return;
   const Instant earliest = due_ ? retry_at_ : std::max(retry_at_, replace_at_);
   if (waiting_.empty() && parts_.runtime->now() < earliest) return;
   const SnapshotPoint point = current_point_();
-  const bool has_news = replaces_ || point.newest.index < point.applied.index;
+  const bool has_news = replaces_ || data_is_lost || point.newest.index < point.applied.index;
   if (has_news) return point.has_configuration() ? begin(point.newest) : void();
   due_ = false;
   complete(std::exchange(waiting_, {}),

@@ -75,7 +75,8 @@ class SnapshotTaker {
   /// The log gets at most so many more bytes.
   void on_appended(std::size_t bytes);
   /// Starts a snapshot if one is due and can start now. Once in every turn, not after stop().
-  void start_next();
+  /// `data_is_lost`: so is the newest snapshot, and only callers and peers get a new one.
+  void start_next(bool data_is_lost = false);
   /// Fails a snapshot that waits until the log has its entries.
   void on_hung_log(Error why);
   /// Takes no more snapshots and fails all callers. Cancels a running one after `wait`, unless a
