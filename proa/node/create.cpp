@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "proa/base/checksum.hpp"
 #include "proa/driver/apply/fsm_restore.hpp"
 #include "proa/driver/log/hard_state.hpp"
 #include "proa/model/damage_advice.hpp"
@@ -10,6 +11,7 @@
 #include "proa/node/detail/forwarded_calls.hpp"
 #include "proa/node/detail/fsm_guard.hpp"
 #include "proa/node/detail/inner.hpp"
+#include "proa/node/detail/repair.hpp"
 #include "proa/node/detail/restore_newest.hpp"
 #include "proa/node/detail/stored_level.hpp"
 #include "proa/wire/entry_codec.hpp"
@@ -29,12 +31,18 @@ Result<void> check_parts(const RaftParts& parts) {
   return {};
 }
 
-/// A server may stop after it has stored a leader's snapshot and before it has restored it. 0 may
-/// mean that the state machine has no durable_index. Then the log shows whether the install ended.
-/// A server without a term had no leader: an operator has copied its snapshot.
-bool may_lack(const Fsm& fsm, LogPosition snapshot, const core::StoredState& stored) {
-  const LogIndex durable = fsm.durable_index();
-  if (durable != LogIndex{}) return durable < snapshot.index;
+/// What a start knows of its state machine.
+struct FsmFacts {
+  bool tells_index = false;
+  bool is_half_restored = false;
+};
+
+/// A server may stop after it has stored a leader's snapshot and before it has restored it. Without
+/// a durable_index the log shows whether the install ended. A server without a term had no leader:
+/// an operator has copied its snapshot.
+bool may_lack(const Fsm& fsm, FsmFacts facts, LogPosition snapshot,
+              const core::StoredState& stored) {
+  if (facts.tells_index) return fsm.durable_index() < snapshot.index;
   return stored.hard_state.term != Term{} && is_unfinished(snapshot, stored.log.log);
 }
 
@@ -55,17 +63,19 @@ Result<void> check_newer_snapshots(const RaftParts& parts, LogIndex used,
 
 /// The snapshot that the state machine starts from.
 Result<std::optional<SnapshotMeta>> snapshot_of(const RaftParts& parts,
-                                                const core::StoredState& restored) {
+                                                const core::StoredState& restored,
+                                                FsmFacts& facts) {
   if (parts.config.no_snapshot_restore_on_start) {
     PROA_TRY(std::vector<SnapshotMeta> stored, parts.snapshots->list());
     if (stored.empty()) return std::optional<SnapshotMeta>{};
-    if (!may_lack(*parts.fsm, stored.front().last, restored))
+    if (!may_lack(*parts.fsm, facts, stored.front().last, restored))
       return std::optional{std::move(stored.front())};
   }
   const Runtime& runtime = *parts.transport->runtime();
   const Instant begun = runtime.now();
   PROA_TRY(std::optional<SnapshotMeta> newest,
-           restore_newest(*parts.fsm, *parts.snapshots, *parts.config.logger, restored.log.log));
+           restore_newest(*parts.fsm, *parts.snapshots, *parts.config.logger, restored.log.log,
+                          &facts.is_half_restored));
   if (!newest) return newest;
   PROA_TRY(check_newer_snapshots(parts, newest->last.index, restored.log.log));
   driver::report_restore(*parts.config.metrics, runtime.now() - begun);
@@ -81,11 +91,27 @@ Result<void> check_log_end(const StableStore& stable, const core::StoredState& s
                   ". If no better data is left, a recovery from this server accepts the loss");
 }
 
+/// A state machine applies only what log or snapshot had before, except on a leader with
+/// apply_before_sync. A server in term 1 has never led.
+Result<void> check_not_ahead(const RaftParts& parts, const core::StoredState& stored) {
+  const HardState& state = stored.hard_state;
+  const bool may_be_ahead = state.repair_floor || state.torn_floor || stored.log.rot_cut ||
+                            stored.log.torn_up_to ||
+                            (parts.config.apply_before_sync && Term{1} < state.term);
+  const LogIndex last = std::max(stored.log.log.entries.last,
+                                 stored.snapshot ? stored.snapshot->last.index : LogIndex{});
+  const LogIndex durable = parts.fsm->durable_index();
+  if (may_be_ahead || durable <= last) return {};
+  return refused(Errc::invalid_config,
+                 "the state machine has stored the entries up to " + to_string(durable) +
+                     ", but this server's data ends at " + to_string(last) +
+                     ": its storage is of another cluster or a longer log. Give the state machine "
+                     "its own storage, or an empty one. To found a cluster with that state, call "
+                     "recover_cluster_with_nonce with it");
+}
+
 /// Reads the state from disk and restores the newest snapshot into the state machine.
-Result<core::StoredState> recover(const RaftParts& parts) {
-  PROA_TRY(parts.stable->open());
-  PROA_TRY(driver::check_server_id(*parts.stable, parts.config.local_id));
-  PROA_TRY(driver::check_no_recovery(*parts.stable));
+Result<core::StoredState> load(const RaftParts& parts, FsmFacts& facts) {
   core::StoredState restored;
   PROA_TRY(restored.hard_state, driver::load_hard_state(*parts.stable));
   PROA_TRY(restored.log, parts.logs->open());
@@ -95,32 +121,75 @@ Result<core::StoredState> recover(const RaftParts& parts) {
                                 restored.log.commit_hint));
   PROA_TRY(warn_of_unlisted(*parts.snapshots, *parts.config.logger));
   PROA_TRY(remove_abandoned(*parts.fsm, *parts.snapshots, *parts.config.logger, restored.log));
-  PROA_TRY(restored.snapshot, snapshot_of(parts, restored));
+  PROA_TRY(restored.snapshot, snapshot_of(parts, restored, facts));
+  PROA_TRY(core::check(restored));
+  PROA_TRY(check_log_end(*parts.stable, restored));
+  return restored;
+}
+
+Result<core::StoredState> load_or_repair(const RaftParts& parts, FsmFacts facts) {
+  Result<core::StoredState> loaded = load(parts, facts);
+  if (loaded || loaded.error().code != Errc::corrupt || facts.is_half_restored) return loaded;
+  const bool loads_itself = parts.config.no_snapshot_restore_on_start && !facts.tells_index;
+  PROA_TRY(begin_repair(parts, loaded.error(), loads_itself));
+  return load(parts, facts);
+}
+
+/// Differs for each server and each moment, and so for each new data directory.
+std::uint64_t new_storage_owner(const RaftParts& parts) {
+  const WallTime now = parts.transport->runtime()->wall_clock();
+  const std::string text = parts.config.local_id.value + " " + std::to_string(now.unix_seconds) +
+                           "." + std::to_string(now.nanoseconds);
+  return (crc64(view_of(text)) >> 1) | 1;  // fits a signed column of a database
+}
+
+/// Nothing if the server knows no members yet.
+std::optional<bool> other_voter_in(const core::StoredState& stored, const ServerId& self) {
+  const std::vector<ConfigurationAt>& in_log = stored.log.log.configurations;
+  const ConfigurationAt* latest = in_log.empty() ? nullptr : &in_log.back();
+  if (stored.snapshot && (latest == nullptr || latest->index <= stored.snapshot->last.index))
+    latest = &stored.snapshot->configuration;
+  if (latest == nullptr) return std::nullopt;
+  return driver::has_other_voter(latest->configuration, self);
+}
+
+Result<core::StoredState> recover(const RaftParts& parts, FsmFacts facts) {
+  const ServerId& self = parts.config.local_id;
+  PROA_TRY(parts.stable->open());
+  PROA_TRY(driver::check_server_id(*parts.stable, self));
+  PROA_TRY(driver::check_no_recovery(*parts.stable));
+  PROA_TRY(const std::uint64_t owner, driver::storage_owner(*parts.stable));
+  PROA_TRY(claim_storage(*parts.fsm, *parts.stable));
+  PROA_TRY(core::StoredState restored, load_or_repair(parts, facts));
+  PROA_TRY(check_not_ahead(parts, restored));
+  warn_of_missing_entries(*parts.config.logger, restored.hard_state, restored.log);
   if (restored.snapshot) {
     parts.config.metrics->set_gauge(metric::kSnapshotBytes, metric_value(restored.snapshot->size));
   }
-  PROA_TRY(core::check(restored));
-  PROA_TRY(check_log_end(*parts.stable, restored));
-  const bool has_data = !driver::is_untouched(restored.log) || restored.snapshot;
+  const bool has_log = !driver::is_untouched(restored.log);
+  const bool has_data = has_log || restored.snapshot || restored.hard_state.repair_floor;
   PROA_TRY(driver::settle_cluster(*parts.stable, restored.hard_state, has_data));
   if (has_data && restored.hard_state.cluster == ClusterId{}) {
     PROA_TRY(restored.log.log.cluster, find_cluster(*parts.logs, restored.log.log.entries));
   }
-  PROA_TRY(driver::save_server_id(*parts.stable, parts.config.local_id));
-  if (!driver::is_untouched(restored.log)) PROA_TRY(driver::note_log(*parts.stable));
+  PROA_TRY(driver::save_server_id(*parts.stable, self, new_storage_owner(parts)));
+  if (owner == 0) PROA_TRY(claim_storage(*parts.fsm, *parts.stable));
+  if (has_log) PROA_TRY(driver::note_log(*parts.stable, other_voter_in(restored, self)));
   return restored;
 }
 
 /// With restore_committed_logs, all entries known to be committed are applied before create
-/// returns.
+/// returns. If other servers can help, damaged ones are left to the running server and its repair.
 Result<LogIndex> replay(const RaftParts& parts, const core::StoredState& restored,
                         driver::Probe* probe) {
   const LogIndex applied = restored.snapshot ? restored.snapshot->last.index : LogIndex{};
   if (!parts.config.restore_committed_logs) return applied;
   const LogIndex until = std::min(restored.log.commit_hint, restored.log.log.entries.last);
+  PROA_TRY(const bool gets_help, driver::has_other_voter(*parts.stable));
+  std::optional<LogIndex> damaged_from;
   PROA_TRY(replay(*parts.fsm, *parts.logs, {.first = next(applied), .last = until}, parts.config,
-                  probe));
-  return std::max(applied, until);
+                  probe, gets_help ? &damaged_from : nullptr));
+  return damaged_from ? previous(*damaged_from) : std::max(applied, until);
 }
 
 driver::InboxLimits limits_of(const Config& config) {
@@ -171,10 +240,11 @@ Result<std::unique_ptr<Raft>> create_raft(RaftParts parts, std::shared_ptr<drive
   PROA_TRY(check_parts(parts));
   // The simulator compares snapshots itself, and a seed must run alike in every build.
   const bool checks_snapshots = parts.config.check_snapshots && probe == nullptr;
-  parts.fsm =
+  const auto guard =
       std::make_shared<FsmGuard>(std::move(parts.fsm), parts.config.logger, checks_snapshots);
+  parts.fsm = guard;
   PROA_TRY(const std::shared_ptr<CallPort> calls, calls_of(parts));
-  PROA_TRY(core::StoredState restored, recover(parts));
+  PROA_TRY(core::StoredState restored, recover(parts, {.tells_index = guard->tells_index()}));
   PROA_TRY(const LogIndex applied, replay(parts, restored, probe.get()));
   PROA_TRY(driver::forget_log_end(*parts.stable));
 

@@ -1,4 +1,4 @@
-// Goal: a server that has stopped in order does not start with a log that has lost its end since.
+// Goal: a server that has stopped in order notices that its log has lost its end since.
 
 #include "proa/driver/log/hard_state.hpp"
 #include "proa/driver/tests/scripted_test.hpp"
@@ -50,15 +50,19 @@ TEST_F(LogEnd, IsMissedByEveryStartAfterAShutdown) {
   expect_refusal();
 }
 
-TEST_F(LogEnd, IsMissedByAFollowerAfterItsDestruction) {
+TEST_F(LogEnd, ComesFromTheLeaderAfterTheDestructionOfAFollower) {
   nodes["a"].config.election_timeout = nodes["a"].config.heartbeat_timeout = 30s;
   found("abc");
   write("x");
   ASSERT_TRUE(all_hold("x"));
   ASSERT_EQ(nodes["a"].raft->status().role, Role::follower);
   stop("a");
+  const LogIndex before = last();
   lose_last_entry();
-  expect_refusal();
+  start("a");
+  EXPECT_TRUE(has_logged("when this server stopped"));
+  EXPECT_EQ(driver::load_hard_state(*nodes["a"].stable)->repair_floor.value().index, before);
+  EXPECT_TRUE(all_hold("x"));
 }
 
 // The lost batch had replaced these entries.

@@ -23,6 +23,7 @@ struct Database {
   std::int64_t total = 0;
   LogIndex index = {};
   int restores = 0;
+  std::uint64_t owner = 0;
 };
 
 struct DatabaseFsm final : Fsm {
@@ -55,6 +56,10 @@ struct DatabaseFsm final : Fsm {
     return {};
   }
   LogIndex durable_index() const override { return database.index; }
+  Result<std::uint64_t> claim_storage(std::uint64_t owner) override {
+    if (database.owner == 0) database.owner = owner;
+    return database.owner;
+  }
   Database& database;
 };
 
@@ -167,7 +172,6 @@ TEST_F(OwnStorage, GetsALaterSnapshotEvenIfTheStartShouldRestoreNone) {
   EXPECT_EQ(database.restores, 1);
 }
 
-// Its index is 0, like that of a state machine which tells none.
 TEST_F(OwnStorage, GetsItsFirstSnapshotEvenIfTheStartShouldRestoreNone) {
   config.no_snapshot_restore_on_start = true;
   store_snapshot({50}, 40);
@@ -175,14 +179,34 @@ TEST_F(OwnStorage, GetsItsFirstSnapshotEvenIfTheStartShouldRestoreNone) {
   EXPECT_EQ(database.total, 41);
 }
 
-TEST_F(OwnStorage, GetsNoSnapshotThatWasCopiedIntoANewDirectoryIfTheStartShouldRestoreNone) {
-  config.no_snapshot_restore_on_start = true;
+TEST_F(OwnStorage, GetsTheSnapshotWhenItIsEmptyOrSetBack) {
+  config.trailing_logs = 0;
+  run_and_add(1);
+  const Database older = database;
+  add_and_take_snapshot(3);
+  run_and_add(1);
+  for (const bool loads_itself : {false, true}) {
+    for (const Database& replaced : {Database{}, older}) {
+      const std::int64_t total = std::exchange(database, replaced).total;
+      config.no_snapshot_restore_on_start = loads_itself;
+      run_and_add(1);
+      EXPECT_EQ(database.total, total + 1);
+    }
+  }
+}
+
+TEST_F(OwnStorage, IsRefusedUnchangedWithAnotherLog) {
+  run_and_add(1);
+  const Database other = std::exchange(database, {});
   logs = std::make_shared<MemoryLogStore>();
   stable = std::make_shared<MemoryStableStore>();
-  store_snapshot({50}, 40);
-  run_and_add(0);
-  run_and_add(0);
-  EXPECT_EQ(database.restores, 0);
+  ASSERT_TRUE(bootstrap_cluster(config, {*logs, *stable, *snapshots}, alone));
+  add_and_take_snapshot(5);
+  database = other;
+  const auto refused = create();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Errc::invalid_config);
+  EXPECT_EQ(database.total, 1);
 }
 
 TEST_F(OwnStorage, GetsAnOlderSnapshotAfterARestoreThatHasFailedHalfway) {
@@ -257,7 +281,17 @@ TEST_F(OwnStorage, GivesNoSnapshotWhileItIsAheadOfItsServer) {
 }
 
 // An operator has founded the cluster anew, and has kept the database.
+TEST_F(OwnStorage, IsRefusedIfItHasMoreThanItsServer) {
+  database = {.total = 13, .index = {50}};
+  const auto refused = create();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Errc::invalid_config);
+}
+
+// Such a leader may be ahead of its log, so the start cannot tell.
 TEST_F(OwnStorage, StopsTheServerInsteadOfSkippingANewCommand) {
+  config.apply_before_sync = true;
+  run_and_add(1);
   database = {.total = 13, .index = {50}};
   const std::unique_ptr<Raft> raft = start();
   ASSERT_TRUE(await(raft->wait_leader()));

@@ -7,6 +7,7 @@
 #include "proa/driver/apply/fsm_call.hpp"
 #include "proa/driver/apply/fsm_restore.hpp"
 #include "proa/driver/apply/open_snapshot.hpp"
+#include "proa/driver/log/hard_state.hpp"
 #include "proa/driver/log/read_entries.hpp"
 #include "proa/driver/turn/log.hpp"
 #include "proa/model/damage_advice.hpp"
@@ -66,7 +67,8 @@ Result<void> remove_abandoned(const Fsm& fsm, SnapshotStore& snapshots, Logger& 
 }
 
 Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots,
-                                                   Logger& logger, const EntriesSummary& log) {
+                                                   Logger& logger, const EntriesSummary& log,
+                                                   bool* is_half_restored) {
   PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
   if (stored.empty()) return std::optional<SnapshotMeta>{};
   std::string failures;
@@ -94,6 +96,7 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
     if (restored.error().code == Errc::unsupported_protocol) code = Errc::unsupported_protocol;
     failures += "\n  " + meta.id + ": " + to_string(restored.error());
   }
+  if (is_half_restored != nullptr) *is_half_restored = was_touched && !fsm.restore_detects_damage();
   const LogPosition newest = stored.front().last;
   const bool log_is_enough = log.entries.first == LogIndex{1} && newest.index <= log.entries.last &&
                              !is_replaced(log, newest);
@@ -101,16 +104,33 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
   return fail(code, "failed to load any existing snapshots:" + failures);
 }
 
+Result<void> claim_storage(Fsm& fsm, const StableStore& stable) {
+  PROA_TRY(const std::uint64_t owner, driver::storage_owner(stable));
+  if (owner == 0) return {};
+  PROA_TRY(const std::uint64_t stored, fsm.claim_storage(owner));
+  if (stored == owner) return {};
+  return refused(
+      Errc::invalid_config,
+      "the storage of the state machine belongs to another cluster or log: its owner is " +
+          std::to_string(stored) + ", that of this server's data " + std::to_string(owner) +
+          "; give the state machine its own storage, or an empty one");
+}
+
 Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, const Config& config,
-                    driver::Probe* probe) {
+                    driver::Probe* probe, std::optional<LogIndex>* damaged_from) {
   driver::OnProgress on_progress = progress_lines(*config.logger, kEntriesPerLineMin);
   while (!range.empty()) {
     on_progress({.kind = WorkProgress::Kind::apply_log,
                  .done = previous(range.first).value,
                  .total = range.last.value});
     const LogIndex last = std::min(range.last, previous(range.first) + config.apply_entries_max);
-    PROA_TRY(const EntryView entries,
-             driver::read_entries(logs, {.first = range.first, .last = last}, kReplayBytes));
+    Result<EntryView> read =
+        driver::read_entries(logs, {.first = range.first, .last = last}, kReplayBytes);
+    if (!read && read.error().code == Errc::corrupt && damaged_from != nullptr) {
+      *damaged_from = range.first;
+      return {};
+    }
+    PROA_TRY(const EntryView entries, std::move(read));
     if (probe != nullptr) probe->applied(entries);
     driver::FsmAnswers no_callers;
     PROA_TRY(driver::run(fsm, entries, no_callers));

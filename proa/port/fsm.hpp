@@ -84,9 +84,16 @@ class Fsm {
   /// The last command or configuration whose effect is durable in the state machine's own storage,
   /// if it has one. At the next start, entries up to here are not applied again, and a snapshot
   /// that holds no later ones is not restored. restore must set this index to `last`. Until the
-  /// server has reached the index, it takes no snapshot, and Raft::snapshot fails as busy. If a
-  /// caller's new command gets an index up to it, the server stops: the storage is of another log.
-  virtual LogIndex durable_index() const { return {}; }
+  /// server has reached the index, it takes no snapshot, and Raft::snapshot fails as busy. An empty
+  /// or older storage gets the snapshot. A start refuses one that has more than the server had.
+  virtual LogIndex durable_index() const {
+    has_no_index_ = true;
+    return {};
+  }
+  /// With durable_index, so that a start refuses the storage of another cluster or log. Stores
+  /// `owner` durably unless the storage has an owner, and returns the one that it has then. The
+  /// owner is no part of the state: snapshots leave it out, and restore keeps it.
+  virtual Result<std::uint64_t> claim_storage(std::uint64_t owner) { return owner; }
   /// True if restore checks all bytes before it uses them, and changes nothing when it fails.
   /// The snapshot store then need not read a snapshot first to check it.
   virtual bool restore_detects_damage() const { return false; }
@@ -99,6 +106,10 @@ class Fsm {
   /// All servers call this at the same entry, regularly and for Raft::verify_state. A server whose
   /// number differs from that of a majority serves nothing until it has a snapshot of the leader.
   virtual DigestTask digest() { return {}; }
+
+ private:
+  friend class FsmGuard;
+  mutable bool has_no_index_ = false;  ///< tells the default durable_index from an empty storage
 };
 
 }  // namespace proa

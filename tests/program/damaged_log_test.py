@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A server whose log has lost its end, or more, while the server was stopped."""
+"""A server whose log has lost its end, or more, while the server was stopped: alone, or with others."""
 
 import os
 import pathlib
@@ -69,12 +69,68 @@ class DamagedLog(unittest.TestCase):
         os.truncate(self.segment, self.place // 4096 * 4096)
         self.expect_refusal()
 
+    def test_a_deleted_directory_takes_no_write_and_gives_a_backup(self) -> None:
+        server = self.cluster.start("n1")
+        client = self.cluster.client(self.cluster.wait_leader())
+        self.assertEqual(client("SAVE"), "OK")
+        shutil.rmtree(self.data)
+        server.wait_line("was deleted")
+        self.assertIn("takes no writes", str(client("SET", "k", "lost")))
+        self.assertEqual(client("GET", "k"), LAST)
+        backup = self.data.parent / "backup"
+        done = self.cluster.run("backup", str(backup))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn(LAST.encode(), backup.read_bytes())
+
     def test_a_snapshot_alone_is_refused_until_a_recovery(self) -> None:
         shutil.rmtree(self.data / "log")
         (self.data / "stable").unlink()
         self.expect_refusal("has no stored term")
         self.expect_refusal("has no stored term")
         self.recover()
+
+
+class Repair(unittest.TestCase):
+    def setUp(self) -> None:
+        directory = tempfile.TemporaryDirectory(prefix="proa-test-")
+        self.addCleanup(directory.cleanup)
+        self.cluster = Cluster(PROGRAM, directory.name, 3)
+        self.addCleanup(self.cluster.close)
+        self.cluster.start_all()
+        self.leader = self.cluster.wait_leader()
+        self.hurt, self.third = (name for name in self.cluster.running if name != self.leader)
+        self.data: pathlib.Path = self.cluster.member(self.hurt).data
+        for name in (self.hurt, self.third):
+            self.assertEqual(self.cluster.client(name)("SET", "k", name), "OK")
+
+    def damage(self, value: str) -> None:
+        [segment] = self.data.glob("log/*.wal")
+        with segment.open("r+b") as file:
+            file.seek(file.read(1 << 20).index(value.encode()))
+            file.write(b"T")
+
+    def test_a_flipped_bit_in_the_last_batch_loses_no_write(self) -> None:
+        self.cluster.kill(self.third)
+        self.assertEqual(self.cluster.client(self.leader)("SET", "k", LAST), "OK")
+        self.cluster.kill(self.leader)
+        self.cluster.kill(self.hurt)
+        self.damage(LAST)
+        self.cluster.start(self.hurt).wait_line("is incomplete and is left out")
+        self.cluster.start(self.third)
+        self.cluster.start(self.leader)
+        self.assertEqual(self.cluster.client(self.cluster.wait_leader())("GET", "k"), LAST)
+
+    def test_a_damaged_or_missing_log_comes_from_the_leader(self) -> None:
+        for harm in (lambda: self.damage(LAST), lambda: shutil.rmtree(self.data / "log")):
+            client = self.cluster.client(self.hurt)
+            for value in (LAST, "a later one"):
+                self.assertEqual(client("SET", "k", value), "OK")
+                self.assertEqual(client("GET", "k"), value)
+            self.assertEqual(self.cluster.stop(self.hurt), 0)
+            harm()
+            self.cluster.start(self.hurt).wait_line("repairs itself")
+            self.cluster.wait_leader()
+            self.assertEqual(self.cluster.client(self.hurt)("GET", "k"), "a later one")
 
 
 if __name__ == "__main__":

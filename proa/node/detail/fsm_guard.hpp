@@ -42,6 +42,11 @@ class FsmGuard final : public Fsm {
   LogIndex durable_index() const override {
     return guard(*logger_, "durable_index", [&] { return inner_->durable_index(); });
   }
+  /// Whether the state machine has a durable_index of its own.
+  bool tells_index() const { return durable_index() != LogIndex{} || !inner_->has_no_index_; }
+  Result<std::uint64_t> claim_storage(std::uint64_t owner) override {
+    return guard(*logger_, "claim_storage", [&] { return inner_->claim_storage(owner); });
+  }
   bool restore_detects_damage() const override {
     return guard(*logger_, "restore_detects_damage",
                  [&] { return inner_->restore_detects_damage(); });

@@ -8,6 +8,7 @@
 #include "proa/port/fsm.hpp"
 #include "proa/port/log_store.hpp"
 #include "proa/port/snapshot_store.hpp"
+#include "proa/port/stable_store.hpp"
 
 namespace proa {
 
@@ -22,12 +23,20 @@ Result<void> remove_abandoned(const Fsm& fsm, SnapshotStore& snapshots, Logger& 
 
 /// Restores the state machine from the newest readable snapshot, unless the state machine has more
 /// on its own disk. Returns nothing if there is no snapshot. Errors if none of them can be read:
-/// unsupported_protocol if one has a newer format, else corrupt.
+/// unsupported_protocol if one has a newer format, else corrupt. `is_half_restored` is set if such
+/// an error may leave a part of a snapshot in the state machine.
 Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore& snapshots,
-                                                   Logger& logger, const EntriesSummary& log = {});
+                                                   Logger& logger, const EntriesSummary& log = {},
+                                                   bool* is_half_restored = nullptr);
 
-/// Runs the entries through the state machine, at most Config::apply_entries_max at once.
+/// Calls Fsm::claim_storage, once a start has stored an owner. Errors: invalid_config, if the
+/// storage has another one.
+Result<void> claim_storage(Fsm& fsm, const StableStore& stable);
+
+/// Runs the entries through the state machine, at most Config::apply_entries_max at once. With
+/// `damaged_from`, entries that are damaged are no error: it gets the first one that was not run.
 Result<void> replay(Fsm& fsm, const LogStore& logs, IndexRange range, const Config& config,
-                    driver::Probe* probe = nullptr);
+                    driver::Probe* probe = nullptr,
+                    std::optional<LogIndex>* damaged_from = nullptr);
 
 }  // namespace proa
