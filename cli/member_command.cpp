@@ -57,65 +57,29 @@ SharedBytes body_of(LogIndex based_on, const Server& server) {
   return CallWriter{}.u64(based_on.value).server(server).take();
 }
 
-SharedBytes body_of(LogIndex based_on, const ServerId& id) {
-  return CallWriter{}.u64(based_on.value).text(id.value).take();
+/// Removes or demotes a server. A leader of 69f33143 does not know the last byte, and checks
+/// nothing.
+Result<SharedBytes> take_vote(AdminClient& client, CallKind kind, const ServerId& id,
+                              LogIndex based_on, bool force) {
+  CallWriter body;
+  body.u64(based_on.value).text(id.value);
+  if (force) body.u8(1);
+  Result<SharedBytes> answer = client.call_leader(kind, body.take());
+  const bool is_unknown = force && !answer && answer.error().code == Errc::protocol_error;
+  if (!is_unknown) return answer;
+  return client.call_leader(kind, CallWriter{}.u64(based_on.value).text(id.value).take());
 }
 
-Exit refuse_without_quorum(AdminClient& client, ClusterView view, const Server& gone,
-                           const std::string& change, bool knows_force) {
-  mark_behind(view, client);
-  std::size_t voters = 0;
-  std::size_t reached = 0;
-  std::string missing;
-  std::string diverged;
-  std::string behind;
-  for (const MemberView& member : view.members) {
-    if (member.server.suffrage != Suffrage::voter || member.server.id == gone.id) continue;
-    ++voters;
-    if (member.has_diverged) diverged = name_of(member.server.id);
-    const bool is_there = member.has_own_data();
-    if (member.is_behind) {
-      behind = name_of(member.server.id);
-      continue;
-    }
-    reached += is_there ? 1U : 0U;
-    if (!is_there) missing += (missing.empty() ? "" : ", ") + name_of(member.server.id);
-  }
-  if (voters > 0 && reached >= voters / 2 + 1) return Exit::ok;
-  if (voters == 0) return report(Exit::refused, change + " would leave no voter");
-  if (!diverged.empty()) {
-    return report(Exit::refused, change + " would leave no quorum: " + diverged + " has other data",
-                  "compare with proa status at that server: the endpoint may have missed a "
-                  "recovery. Otherwise replace " +
-                      diverged +
-                      " first, once the other voters have a quorum. If they are lost, see proa "
-                      "recover --help");
-  }
-  if (!behind.empty()) {
-    return report(Exit::refused, change + " would stop all writes: " + behind + " lags",
-                  "wait until proa status shows it as healthy; if it stays behind, see its log");
-  }
-  return report(
-      Exit::refused,
-      change + " would leave " + std::to_string(voters) + " voters, of which " +
-          std::to_string(voters - reached) + " cannot be reached (" + missing + "): no quorum",
-      "start " + missing + " first" + (knows_force ? "; --force makes the change anyway" : "") +
-          ". If the data of most voters is lost, see proa recover --help");
+/// The leader has found that the change is not safe, see Raft::remove_server.
+bool is_refused(const Result<SharedBytes>& answer) {
+  if (answer || answer.error().outcome != Outcome::not_executed) return false;
+  return answer.error().code == Errc::invalid_config || answer.error().code == Errc::busy;
 }
 
-/// Refuses the change if the voters that remain without `gone` have no quorum.
-Exit refuse_if_unsafe(AdminClient& client, const ClusterView& view, const Server& gone,
-                      const std::string& change, bool knows_force = true) {
-  const Exit counted = refuse_without_quorum(client, view, gone, change, knows_force);
-  if (counted != Exit::ok || view.leader) return counted;
-  // Only a leader shows which voters lag.
-  const auto led = look_after_election(client);
-  if (!led) return report(led.error());
-  if (!led->leader) {
-    return report(Exit::no_leader, "the cluster has no leader",
-                  "see which servers are unreachable: proa status");
-  }
-  return refuse_without_quorum(client, *led, gone, change, knows_force);
+Exit report_refusal(const Error& error) {
+  report(error, Exit::refused);
+  hint("if the data of most voters is lost, see proa recover --help");
+  return Exit::refused;
 }
 
 /// Without a leader the newest configuration may be old, or may never be committed.
@@ -145,39 +109,10 @@ Exit report_early_removal(const ServerId& id) {
                 "to add it all the same, repeat the command");
 }
 
-/// Waits until the leader has heard from a new nonvoter, which has the leader's configuration then
-/// or has known the leader for a while. Before that the leader takes it for stopped, and would give
-/// it a vote at once.
-Exit wait_for_contact(AdminClient& client, const Server& added) {
-  constexpr Duration kPause = std::chrono::milliseconds{20};
-  constexpr Duration kKnownFor = std::chrono::seconds{3};
-  constexpr std::chrono::seconds kLimit{30};
-  Instant known_since = Instant::never();
-  std::string waits_for;
-  for (const Instant limit = client.now() + kLimit; client.now() < limit; client.wait(kPause)) {
-    const auto view = look_at_cluster(client);
-    if (!view || !view->leader) continue;
-    const MemberView* const member = view->member(added.id);
-    if (member == nullptr) return report_early_removal(added.id);
-    if (!member->has_own_data()) continue;
-    waits_for = member->status->waits_for;
-    if (!member->status->raft.leader) continue;
-    known_since = std::min(known_since, client.now());
-    const bool has_log = view->configuration_index <= member->status->raft.durable_index;
-    if (has_log || known_since + kKnownFor <= client.now()) return Exit::ok;
-  }
-  return report(Exit::unknown_outcome,
-                added.id.value + " has no vote yet, since no leader has reached it within " +
-                    to_string(kLimit) + (waits_for.empty() ? "" : ": it waits for " + waits_for),
-                "see its log, and check that the leader can reach " + added.address.value +
-                    ". Then repeat the command");
-}
-
 /// Adds `server`, gives a member its new address or a vote, or replaces the member whose data is
 /// lost. Tries again if the configuration has changed meanwhile: a server that waits to be
-/// added also asks for it by itself. With `vote_waits` it is a nonvoter until wait_for_contact.
-Exit add_server(const ClusterOptions& options, AdminClient& client, const Server& server,
-                bool vote_waits) {
+/// added also asks for it by itself.
+Exit add_server(const ClusterOptions& options, AdminClient& client, const Server& server) {
   bool has_waited = false;  // as a nonvoter that catches up
   for (int attempt = 0;; ++attempt) {
     const auto view = look_at_cluster(client);
@@ -187,29 +122,17 @@ Exit add_server(const ClusterOptions& options, AdminClient& client, const Server
       return print_done_before(options, *view, "added", server);
     }
     if (has_waited && member == nullptr) return report_early_removal(server.id);
-    if (member != nullptr && std::exchange(vote_waits, false) &&
-        member->server.address == server.address) {
-      if (const Exit heard = wait_for_contact(client, server); heard != Exit::ok) return heard;
-    }
-    Server listed = server;
-    if (vote_waits) listed.suffrage = Suffrage::nonvoter;
     const Server* const earlier = earlier_at(*view, server);
-    if (earlier != nullptr && earlier->suffrage == Suffrage::voter) {
-      const Exit safe = refuse_if_unsafe(client, *view, *earlier, "replacing " + earlier->id.value,
-                                         /*knows_force=*/false);
-      if (safe != Exit::ok) return safe;
-    }
-    const auto answer =
-        earlier != nullptr
-            ? client.call_leader(CallKind::remove, body_of(view->configuration_index, earlier->id))
-            : client.call_leader(CallKind::add, body_of(view->configuration_index, listed));
+    const LogIndex seen = view->configuration_index;
+    const auto answer = earlier != nullptr
+                            ? take_vote(client, CallKind::remove, earlier->id, seen, false)
+                            : client.call_leader(CallKind::add, body_of(seen, server));
+    if (earlier != nullptr && is_refused(answer)) return report_refusal(answer.error());
     const bool has_changed = !answer && answer.error().code == Errc::configuration_changed;
     has_waited = has_waited || (has_changed && answer.error().outcome == Outcome::unknown);
     if (has_changed && attempt < kChangesSeenMax) continue;
-    const bool is_last = earlier == nullptr && !vote_waits;
-    if (!answer || is_last) return print_change(options, "added", server, answer);
-    has_waited = has_waited || earlier == nullptr;
-    if (earlier != nullptr && !options.json) print_change(options, "removed", *earlier, answer);
+    if (!answer || earlier == nullptr) return print_change(options, "added", server, answer);
+    if (!options.json) print_change(options, "removed", *earlier, answer);
   }
 }
 
@@ -237,8 +160,7 @@ Exit add_member_at(const ClusterOptions& options, const std::string& address, bo
     return add_server(options, client,
                       {.suffrage = votes ? Suffrage::voter : Suffrage::nonvoter,
                        .id = asked->id,
-                       .address = {address}},
-                      /*vote_waits=*/votes && !has_members(*asked));
+                       .address = {address}});
   });
 }
 
@@ -249,12 +171,8 @@ Exit remove_member(const ClusterOptions& options, const std::string& name, bool 
     if (!server && (!is_whole_id || view.members.empty())) return report_not_found(server.error());
     const Server gone = server ? *server : Server{.id = {name}};
     if (!server && !view.is_changing) return print_done_before(options, view, "removed", gone);
-    if (!force && server && gone.suffrage == Suffrage::voter) {
-      const Exit safe = refuse_if_unsafe(client, view, gone, "removing " + name_of(gone.id));
-      if (safe != Exit::ok) return safe;
-    }
-    const auto answer =
-        client.call_leader(CallKind::remove, body_of(view.configuration_index, gone.id));
+    const auto answer = take_vote(client, CallKind::remove, gone.id, {}, force);
+    if (is_refused(answer)) return report_refusal(answer.error());
     return print_change(options, "removed", gone, answer);
   });
 }
@@ -263,11 +181,6 @@ Exit promote_member(const ClusterOptions& options, const std::string& name) {
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     auto server = view.find(name);
     if (!server) return report_not_found(server.error());
-    const MemberView& member = *view.member(server->id);
-    if (server->suffrage != Suffrage::voter && member.has_own_data() &&
-        !has_members(*member.status)) {
-      if (const Exit heard = wait_for_contact(client, *server); heard != Exit::ok) return heard;
-    }
     server->suffrage = Suffrage::voter;
     const auto answer =
         client.call_leader(CallKind::add, body_of(view.configuration_index, *server));
@@ -279,12 +192,8 @@ Exit demote_member(const ClusterOptions& options, const std::string& name, bool 
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto server = view.find(name);
     if (!server) return report_not_found(server.error());
-    if (!force) {
-      const Exit safe = refuse_if_unsafe(client, view, *server, "demoting " + name_of(server->id));
-      if (safe != Exit::ok) return safe;
-    }
-    const auto answer =
-        client.call_leader(CallKind::demote, body_of(view.configuration_index, server->id));
+    const auto answer = take_vote(client, CallKind::demote, server->id, {}, force);
+    if (is_refused(answer)) return report_refusal(answer.error());
     return print_change(options, "demoted", *server, answer);
   });
 }

@@ -24,11 +24,11 @@ constexpr std::size_t kWaitingChangesMax = 64;
 constexpr std::size_t kNewVotersMax = 64;
 
 /// add_voter ends if its server is silent for so long, or has not caught up after so long.
-constexpr Duration kNewVoterSilenceMax = std::chrono::seconds{30};
+constexpr Duration kNewVoterSilenceMax = std::chrono::seconds{25};
 constexpr Duration kCatchUpMax = std::chrono::hours{1};
 
 /// A removal or demotion waits so long for earlier calls of add_voter. Later changes wait too.
-constexpr Duration kPromotionsWaitMax = std::chrono::seconds{45};
+constexpr Duration kPromotionsWaitMax = std::chrono::seconds{20};
 
 /// The voters have so many election timeouts for a MajorityCheck.
 constexpr int kMajorityCheckTimeouts = 2;

@@ -83,7 +83,7 @@ std::optional<Error> Consensus::obstacle_to(const Leader& leader, const ChangeRe
   return refusal(Errc::invalid_config,
                  what + " would leave no quorum of the " + std::to_string(changed.voters()) +
                      " voters: " + missing +
-                     ". Start or repair a missing voter first, or remove that one");
+                     "; start or repair a missing voter first, or remove that one");
 }
 
 }  // namespace proa::core

@@ -97,7 +97,7 @@ TEST_F(CheckedChange, ARemovalWaitsForAnEarlierPromotion) {
   ask(ChangeKind::remove_server, voter(c));
   run(5000ms, {{b}, {c}, {.id = d, .stores = false}});
   EXPECT_TRUE(members().has_vote(c));
-  // The request for d was lost.
+  // The first request for d, the third peer, was lost.
   leader.step(now, RequestFailed{.to = d, .what = {.term = {2}, .generation = {3}}});
   run(1000ms, {{b}, {c}, {d}});
   EXPECT_EQ(members(), voters({a, b, d}));

@@ -1,4 +1,10 @@
+#include <gmock/gmock.h>
+
 #include "proa/node/detail/cluster_fixture_test.hpp"
+#include "proa/node/detail/memory_servers_test.hpp"
+#include "proa/node/recover.hpp"
+#include "proa/store/file_snapshot_store.hpp"
+#include "proa/testing/sim/sim_file_system.hpp"
 
 namespace proa {
 namespace {
@@ -36,16 +42,46 @@ TEST_P(Membership, ANonvoterFollowsButIsNotCounted) {
   add(wait_for_leader(), 1);
 }
 
-// Programs may add a server and start it afterwards.
-TEST_P(Membership, AVoterMayStartAfterItWasAdded) {
+TEST_P(Membership, AVoterThatStartsAfterTheCallGetsItsVoteWithTheData) {
   found({.servers = 4, .founders = 3});
   const std::size_t leader = wait_for_leader();
   cluster->crash(3, testing::Crash::process);
-  EXPECT_TRUE(await(raft(leader).add_voter(server(3), {})));
-  EXPECT_TRUE(is_voter(status(leader), server(3)));
+  const auto added = watch(raft(leader).add_voter(server(3), {}));
+  run_for(5s);
   add(leader, 1);
+  const LogIndex written = status(leader).commit_index;
+  EXPECT_FALSE(is_voter(status(leader), server(3)));
   cluster->start(3);
-  EXPECT_TRUE(run_until([this] { return total(3) == 1; }));
+  ASSERT_TRUE(run_until([&] { return added->has_value(); }));
+  EXPECT_TRUE(**added);
+  EXPECT_LE(written, status(3).durable_index);
+}
+
+TEST_P(Membership, ARemovalThatLeavesNoMajorityIsRefusedUnlessItIsForced) {
+  found({});
+  const std::size_t leader = wait_for_leader();
+  const ServerId healthy = server(follower(leader)).id;
+  const std::size_t lost = 3 - leader - follower(leader);
+  cluster->crash(lost, testing::Crash::process);
+  const Result<LogIndex> refused = await(raft(leader).remove_server(healthy, {}));
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().outcome, Outcome::not_executed);
+  EXPECT_THAT(refused.error().detail,
+              ::testing::HasSubstr(server(lost).id.value + " cannot be reached"));
+  add(leader, 1);
+  EXPECT_FALSE(await(raft(leader).remove_server(healthy, {}, WithoutMajority::proceed)));
+  EXPECT_FALSE(is_member(status(leader), server(follower(leader))));
+}
+
+TEST_P(Membership, ADemotedLeaderHandsOverAndCanGetItsVoteBack) {
+  found({});
+  const std::size_t demoted = wait_for_leader();
+  ASSERT_TRUE(await(raft(demoted).demote_voter(server(demoted).id, {})));
+  EXPECT_TRUE(run_until([&] { return cluster->leader().value_or(demoted) != demoted; }, 500ms));
+  const std::size_t leader = wait_for_leader();
+  add(leader, 5);
+  EXPECT_TRUE(run_until([&] { return total(demoted) == 5; }));
+  EXPECT_TRUE(await(raft(leader).add_voter(server(demoted), {})));
 }
 
 // Two of four voters could commit nothing, not even the removal of a server with a wrong address.
@@ -230,6 +266,123 @@ TEST_P(Membership, AServerWithANewerTermJoinsAsANonvoterAndTheClusterGoesOn) {
   ASSERT_TRUE(run_until([&] { return status(lost).leader.has_value(); }));
   add(wait_for_leader(), 1);
   EXPECT_TRUE(run_until([&] { return total(lost) == 1; }));
+}
+
+/// The second version of the program has commands of level 2.
+struct Levels : MemoryServers {
+  void restart(const std::string& name, std::uint64_t level) {
+    stop(name);
+    nodes[name].config.level = level;
+    start(name);
+  }
+  void found_at_level_2() {
+    for (const char* name : {"a", "b", "c"}) {
+      nodes[name].config.level = 2;
+      nodes[name].config.trailing_logs = 0;
+      const auto disk = std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1);
+      nodes[name].snapshots = std::make_shared<FileSnapshotStore>(
+          std::make_shared<testing::SimFileSystem>(disk), "/data", FileSnapshotOptions{});
+    }
+    found("abc");
+    ASSERT_TRUE(all_have_level_2());
+    write("x");
+    ASSERT_TRUE(all_hold("x"));
+  }
+  bool all_have_level_2() {
+    return run_until([&] {
+      return std::ranges::all_of(
+          nodes, [](const auto& node) { return node.second.fsm->configuration.level == 2; });
+    });
+  }
+  Result<Applied> write_new_command() {
+    return await(nodes[wait_for_leader()].raft->apply(
+        CommandWithExtensions{.command = SharedBytes::copy_of("new"), .level = 2}));
+  }
+  static void expect_advice(const Error& why) {
+    EXPECT_EQ(why.code, Errc::unsupported_protocol);
+    EXPECT_THAT(why.detail, ::testing::HasSubstr("upgrade this server"));
+  }
+};
+
+TEST_F(Levels, ANewCommandIsRefusedUntilTheLastServerIsUpgraded) {
+  found("abc");
+  write("old");
+  restart("a", 2);
+  restart("b", 2);
+  if (wait_for_leader() == "c") {
+    ASSERT_TRUE(await(nodes["c"].raft->leadership_transfer()));
+  }
+  run_for(3s);
+  const Result<Applied> early = write_new_command();
+  ASSERT_FALSE(early);
+  EXPECT_EQ(early.error().outcome, Outcome::not_executed);
+  EXPECT_THAT(early.error().detail, ::testing::HasSubstr("at level 1: c has level 1;"));
+
+  restart("c", 2);
+  ASSERT_TRUE(all_have_level_2());
+  EXPECT_EQ(nodes["c"].raft->status().level, 2U);
+  EXPECT_TRUE(write_new_command());
+  EXPECT_TRUE(all_hold("oldnew"));
+}
+
+TEST_F(Levels, AnOlderVersionDoesNotStartFromASnapshotOfTheNewLevel) {
+  found_at_level_2();
+  Node& node = nodes["c"];
+  ASSERT_TRUE(await(node.raft->snapshot()));
+  stop("c");
+  node.config.level = 1;
+  const auto fsm = std::make_shared<NotingFsm>();
+  const auto refused = Raft::create(
+      node.config, fsm, node.logs, node.stable, node.snapshots,
+      std::make_shared<DirectTransport>(network, new_runtime(), DirectTransportOptions{{"c"}}));
+  ASSERT_FALSE(refused);
+  expect_advice(refused.error());
+  EXPECT_EQ(fsm->text(), "");
+  restart("c", 2);
+  EXPECT_EQ(node.raft->status().level, 2U);
+}
+
+TEST_F(Levels, AnOlderVersionThatJoinsStopsAndGetsNoVote) {
+  for (const bool needs_snapshot : {false, true}) {
+    nodes.clear();
+    found_at_level_2();
+    ASSERT_TRUE(write_new_command());
+    Raft& leader = *nodes[wait_for_leader()].raft;
+    ASSERT_TRUE(!needs_snapshot || await(leader.snapshot()));
+    start("d");
+    const Result<LogIndex> added = await(leader.add_voter({.id = {"d"}, .address = {"d"}}, {}));
+    EXPECT_FALSE(added);
+    const Result<Error> why = await(nodes["d"].raft->stopped());
+    ASSERT_TRUE(why);
+    expect_advice(*why);
+    EXPECT_EQ(nodes["d"].fsm->text(), "");
+  }
+}
+
+TEST_F(Levels, ARecoveryKeepsTheLevel) {
+  found_at_level_2();
+  for (const char* name : {"a", "b", "c"})
+    stop(name);
+  Node& node = nodes["a"];
+  NotingFsm fsm;
+  ASSERT_TRUE(recover_cluster_with_nonce(node.config, fsm, node.stores(), voters("a"), 1));
+  EXPECT_EQ(node.snapshots->list()->front().configuration.configuration.level, 2U);
+}
+
+TEST_F(Levels, ABackupIsRestoredOnlyUpToTheLevelOfTheCluster) {
+  found_at_level_2();
+  Raft& leader = *nodes[wait_for_leader()].raft;
+  ASSERT_TRUE(await(leader.snapshot()));
+  const auto restore_as = [&](std::uint64_t level) {
+    OpenSnapshot backup = await(leader.open_snapshot()).value();
+    backup.meta.configuration.configuration.level = level;
+    return await(leader.restore(backup.meta, std::move(backup.state)));
+  };
+  EXPECT_EQ(restore_as(3).error().code, Errc::unsupported_by_leader);
+  for (auto& [name, node] : nodes)
+    node.fsm->configuration = {};
+  EXPECT_TRUE(restore_as(1));
+  EXPECT_TRUE(all_have_level_2()) << "the state machines get the level again";
 }
 
 }  // namespace

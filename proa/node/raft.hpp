@@ -183,11 +183,11 @@ class Raft {
   /// configuration_changed, deadline, leadership_lost, shutdown (see Error::outcome).
   ///
   /// add_voter makes a new server a nonvoter, and gives it the vote once it has the data. The
-  /// server stays a nonvoter if it is silent for 30 s, needs more than an hour or has too low a
+  /// server stays a nonvoter if it is silent for 25 s, needs more than an hour or has too low a
   /// Config::level, or if the leader changes; then call add_voter again.
   Future<LogIndex> add_voter(Server server, LogIndex based_on);     ///< or changes its address
   Future<LogIndex> add_nonvoter(Server server, LogIndex based_on);  ///< a voter keeps its vote
-  /// These two first wait for earlier calls of add_voter; after 45 s they fail with busy. A leader
+  /// These two first wait for earlier calls of add_voter; after 20 s they fail with busy. A leader
   /// that loses its vote hands over. After a demotion it goes on as a nonvoter.
   Future<LogIndex> demote_voter(ServerId server, LogIndex based_on,
                                 WithoutMajority rule = WithoutMajority::refuse);

@@ -1,6 +1,7 @@
 #include <string>
 
 #include "proa/node/detail/cluster_fixture_test.hpp"
+#include "proa/node/detail/memory_servers_test.hpp"
 
 namespace proa {
 namespace {
@@ -131,6 +132,37 @@ TEST_P(Reads, IndexIsCompleteOnceItIsApplied) {
     EXPECT_GE(status(leader).applied_index, *index);
     EXPECT_EQ(*await(raft(leader).wait_applied(*index)), *index);
   }
+}
+
+using ReadIndex = MemoryServers;
+
+// The read waits for a slow state machine, which gets the backup before the remaining commands.
+TEST_F(ReadIndex, ShowsNoRestoreThatAMajorityLacks) {
+  for (const char* name : {"a", "b", "c"}) {
+    nodes[name].config.apply_entries_max = 1;
+    nodes[name].runtime.inline_percent.fill(0);
+    nodes[name].runtime.task_max[static_cast<std::size_t>(Lane::fsm)] = 20ms;
+  }
+  found("abc");
+  write("x");
+  Raft& leader = *nodes[wait_for_leader()].raft;
+  ASSERT_TRUE(await(leader.snapshot()));
+  OpenSnapshot backup = await(leader.open_snapshot()).value();
+  const LogIndex last = leader.status().last_log.index + 40;
+  for (int i = 0; i < 40; ++i)
+    leader.apply(SharedBytes::copy_of("y")).then([](const Result<Applied>&) {});
+  ASSERT_TRUE(run_until([&] { return leader.status().commit_index == last; }));
+
+  std::optional<std::ptrdiff_t> restored;
+  leader.read_index().then([&](const Result<LogIndex>& index) {
+    EXPECT_TRUE(index);
+    restored = std::ranges::count_if(
+        nodes, [](const auto& node) { return node.second.fsm->restored != LogIndex{}; });
+  });
+  run_for(20ms);
+  ASSERT_TRUE(await(leader.restore(backup.meta, std::move(backup.state))));
+  ASSERT_TRUE(run_until([&] { return restored.has_value(); }));
+  EXPECT_GE(*restored, 2);
 }
 
 }  // namespace
