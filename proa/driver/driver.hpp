@@ -153,6 +153,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void drop_unwanted(Instant now);
 
   // driver_calls.cpp
+  void complete_read(Promise<LogIndex> promise, LogIndex index) override;
   void take(Call& call);
   void start_queries();
   void read_again(Queries::All queries);

@@ -35,26 +35,18 @@ void Driver::read_again(Queries::All queries) {
   request_turn();
 }
 
+/// As for a query: a restore that began after the index was confirmed may not reach a majority.
+void Driver::complete_read(Promise<LogIndex> promise, LogIndex index) {
+  if (applier_.in_doubt_up_to() <= index) return promise.complete(index);
+  if (!running()) return promise.complete(fail(shutdown_error(Outcome::not_executed)));
+  Call again = ReadIndexCall{.promise = std::move(promise)};
+  take(again);
+  callers_.request_reads();
+  request_turn();
+}
+
 void Driver::take(Call& call) {
   if (refuses_without_state(call)) return;
-  // As for a query: a restore that began after the index was confirmed may not reach a majority.
-  if (auto* read = std::get_if<ReadIndexCall>(&call)) {
-    ReadIndexCall caller{.promise = Promise<LogIndex>{parts_.runtime},
-                         .confirmed_by = read->confirmed_by};
-    std::swap(caller.promise, read->promise);
-    read->promise.future().then(
-        [weak = weak_from_this(), caller = std::move(caller)](Result<LogIndex> index) mutable {
-          const auto self = weak.lock();
-          if (!index || (self != nullptr && self->applier_.in_doubt_up_to() <= *index))
-            return caller.promise.complete(std::move(index));
-          if (self == nullptr || !self->running())
-            return caller.promise.complete(fail(shutdown_error(Outcome::not_executed)));
-          Call again = std::move(caller);
-          self->take(again);
-          self->callers_.request_reads();
-          self->request_turn();
-        });
-  }
   if (forwarders_ && forwarders_->calls.take(call)) return;
   std::visit(
       [this]<class C>(C& taken) {
