@@ -72,6 +72,8 @@ void Driver::take(Call& call) {
 }
 
 void Driver::restore(RestoreCall call) {
+  if (data_watch_.is_lost())
+    return complete_at_turn_end<LogIndex>(std::move(call.promise), fail(DataWatch::refusal()));
   if (!user_restore_.busy() && !snapshot_taker_.busy()) return user_restore_.start(std::move(call));
   complete_at_turn_end<LogIndex>(
       std::move(call.promise),
