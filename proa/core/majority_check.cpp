@@ -18,6 +18,7 @@ std::string why_missing(const Server& voter, const Leader& leader) {
   if (peer->server.address != voter.address)
     return name + " may not answer at " + voter.address.value + " (demote it before it moves)";
   if (peer->acknowledged_round < leader.check->round) return name + " cannot be reached";
+  if (peer->lacks_state()) return name + " has other data";
   if (peer->match_index < leader.check->log_end) return name + " lags";
   return {};
 }

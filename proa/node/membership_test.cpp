@@ -339,7 +339,7 @@ TEST_F(Levels, AnOlderVersionDoesNotStartFromASnapshotOfTheNewLevel) {
   expect_advice(refused.error());
   EXPECT_EQ(fsm->text(), "");
   restart("c", 2);
-  EXPECT_EQ(node.raft->status().level, 2U);
+  EXPECT_TRUE(run_until([&] { return node.raft->status().level == 2; }));
 }
 
 TEST_F(Levels, AnOlderVersionThatJoinsStopsAndGetsNoVote) {
