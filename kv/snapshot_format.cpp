@@ -91,7 +91,7 @@ Result<Header> read_header(ByteSource& source) {
   return header;
 }
 
-Result<void> read_record(ByteReader& from, StoredState& into) {
+Result<void> read_record(ByteReader& from, LogIndex changed_at, StoredState& into) {
   const std::uint8_t type = from.u8();
   const bool is_deleted = type == kDeletedKey && into.log_time;
   if (type != kString && !is_deleted) {
@@ -99,7 +99,7 @@ Result<void> read_record(ByteReader& from, StoredState& into) {
                 "the snapshot holds a value of type " + std::to_string(type) +
                     ", this server knows strings; install the version that wrote it");
   }
-  const std::uint64_t modified = from.varint();
+  const std::uint64_t modified = std::max(from.varint(), changed_at.value);
   if (is_deleted) {
     const std::uint32_t hash = from.u32();
     PROA_TRY(from.finish_stored());
@@ -185,19 +185,20 @@ Result<void> write_snapshot(const TableImage& image, std::optional<UnixTime> log
   return write_block(bytes, chain, sink);
 }
 
-Result<StoredState> read_snapshot(ByteSource& source, UnixTime time_max) {
+Result<StoredState> read_snapshot(ByteSource& source, const ReadingOptions& options) {
   PROA_TRY(const Header header, read_header(source));
   StoredState state;
   if (header.log_time) {
-    state.log_time = std::min(*header.log_time, std::max(time_max, kFirstDeadline));
+    state.log_time = std::min(*header.log_time, std::max(options.time_max, kFirstDeadline));
     state.milliseconds_back = header.log_time->milliseconds - state.log_time->milliseconds;
-    state.table.remember_deletions(header.forgotten);
+    state.table.remember_deletions(std::max(header.forgotten, options.changed_at));
   }
   for (std::uint32_t chain = header.checksum;;) {
     PROA_TRY(const std::vector<std::byte> records, read_block(source, chain));
     if (records.empty()) break;
     for (ByteReader from{records}; !from.at_end();)
-      PROA_TRY(read_record(from, state));
+      PROA_TRY(read_record(from, options.changed_at, state));
+    if (state.table.bytes() > options.bytes_max) return state;
   }
   if (state.table.size() != header.keys) {
     return fail(Errc::corrupt, "the snapshot holds " + std::to_string(state.table.size()) +

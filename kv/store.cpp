@@ -1,6 +1,7 @@
 #include "kv/store.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "kv/detail/command_format.hpp"
@@ -36,6 +37,14 @@ Refusal command_failed(const Error& error) {
   return {
       "TIMEOUT outcome unknown: the write may or may not have happened: this server has stopped: " +
       error.detail};
+}
+
+Error exceeds_memory(const std::string& data, std::uint64_t capacity) {
+  return {.code = Errc::invalid_config,
+          .detail = data + " needs more than the " + std::to_string(capacity >> 20) +
+                    " MiB that this server has for keys and values. No data is lost: start the "
+                    "server with more memory, then delete keys. If swap or memory is there, start "
+                    "it with --memory-limit off"};
 }
 
 bool is_version_2(ByteView command) {
@@ -95,6 +104,8 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
       for (Result<Command>& command : commands) {
         Reply reply = apply_one(state, batch[position], command);
         if (responses.wanted(position)) responses.set(position, std::move(reply));
+        if (state.table.bytes() > capacity_ && !state.failure)
+          state.failure = exceeds_memory("the data of the log", capacity_);
         ++position;
       }
     }
@@ -102,7 +113,11 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
     update_figures(state);
     return state.failure;
   });
-  if (failure && stopped_) std::exchange(stopped_, {})(*std::move(failure));
+  if (failure) report(*std::move(failure));
+}
+
+void Store::report(Error failure) {
+  if (stopped_) std::exchange(stopped_, {})(std::move(failure));
 }
 
 Reply Store::apply_one(State& state, const Committed& entry, Result<Command>& command) {
@@ -149,8 +164,20 @@ Result<void> Store::restore(ByteSource& source) {
   return {};
 }
 
-Result<std::int64_t> Store::restore_at(ByteSource& source, UnixTime time_max) {
-  PROA_TRY(StoredState stored, read_snapshot(source, time_max));
+Result<std::int64_t> Store::restore_at(ByteSource& source, UnixTime time_max, LogIndex changed_at) {
+  // An older snapshot would only lead to the same data by the log.
+  if (auto why = failure(); why && why->code == Errc::invalid_config) return fail(*std::move(why));
+  const std::uint64_t present = std::min(bytes(), capacity_);
+  PROA_TRY(StoredState stored, read_snapshot(source, {.time_max = time_max,
+                                                      .changed_at = changed_at,
+                                                      .bytes_max = capacity_ - present}));
+  if (stored.table.bytes() > capacity_ - present) {
+    const Error why = exceeds_memory(
+        present == 0 ? "the snapshot" : "the snapshot together with the present data", capacity_);
+    state_.with([&](State& state) { state.failure = why; });
+    report(why);
+    return fail(why);
+  }
   State old = {.table = std::move(stored.table), .time = stored.log_time};
   state_.with([&](State& state) {
     std::swap(state, old);
@@ -183,6 +210,13 @@ std::optional<Reply> Store::Reader::answer(const Query& query, WallTime now, std
   if (reader.needs_entry()) return std::nullopt;
   if (query.kind == QueryKind::range) range_copies_.unshare(std::get<SharedBytes>(reply));
   return reply;
+}
+
+std::optional<std::size_t> Store::try_value_bytes(ByteView key) const {
+  return state_.try_with([&](const State& state) {
+    const Item* const item = state.table.find(key).item;
+    return item == nullptr ? std::size_t{0} : item->value.size();
+  });
 }
 
 void Store::update_figures(const State& state) {

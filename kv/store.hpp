@@ -71,8 +71,11 @@ class Store final : public Fsm {
   };
 
   Store() = default;
-  /// `stopped` runs once, inside apply, with failure(). The server must then stop.
-  explicit Store(Fn<void(Error)> stopped) : stopped_(std::move(stopped)) {}
+  /// `stopped` runs once, inside apply or restore, with failure(). The server must then stop.
+  /// The store also stops if bytes() exceeds `capacity`, with Errc::invalid_config: the kernel
+  /// would kill the process without a word. During a restore the old and the new keys count.
+  explicit Store(Fn<void(Error)> stopped, std::uint64_t capacity = UINT64_MAX)
+      : stopped_(std::move(stopped)), capacity_(capacity) {}
 
   void apply(std::span<const Committed> batch, Responses& responses) override;
   /// Copies no keys, see Table.
@@ -80,8 +83,9 @@ class Store final : public Fsm {
   Result<void> restore(ByteSource& source) override;
   /// The same, but the time of the log moves back to `time_max` if it is later. Each key keeps the
   /// time that it has left. Returns the milliseconds by which it has moved. Not for a replica: it
-  /// would differ from the others.
-  Result<std::int64_t> restore_at(ByteSource& source, UnixTime time_max);
+  /// would differ from the others. With `changed_at`, all keys, also absent ones, count as changed
+  /// by that entry, so each WATCH with an earlier version fails.
+  Result<std::int64_t> restore_at(ByteSource& source, UnixTime time_max, LogIndex changed_at = {});
   /// Each block of a snapshot has a checksum, and only a complete table replaces the old one.
   bool restore_detects_damage() const override { return true; }
   DigestTask digest() override;
@@ -102,6 +106,9 @@ class Store final : public Fsm {
   auto try_read(const Use& use) const {
     return state_.try_with([&](const State& state) { return use(Reader{state}); });
   }
+
+  /// 0 for an absent key. std::nullopt instead of waiting.
+  std::optional<std::size_t> try_value_bytes(ByteView key) const;
 
   // These figures are those after the last batch that was applied completely.
 
@@ -146,10 +153,12 @@ class Store final : public Fsm {
   };
   static Reply apply_one(State& state, const Committed& entry, Result<Command>& command);
   void update_figures(const State& state);
+  void report(Error failure);
 
   Guarded<State> state_;
   Guarded<Figures> figures_;
   Fn<void(Error)> stopped_ = {};
+  std::uint64_t capacity_ = UINT64_MAX;
 };
 
 }  // namespace proa::kv

@@ -37,6 +37,19 @@ class WatchedKeys : public ::testing::Test {
   std::int64_t version = 0;
 };
 
+TEST_F(WatchedKeys, CountAsChangedAfterTheRestoreOfABackup) {
+  for (const bool exists : {false, true}) {
+    if (exists) set("k");
+    watch();
+    const std::string backup = snapshot_of(store);
+    StringSource source{backup};
+    ASSERT_TRUE(store.restore_at(source, kClockMax, LogIndex{++index}));
+    EXPECT_FALSE(executes());
+    watch();
+    EXPECT_TRUE(executes());
+  }
+}
+
 TEST_F(WatchedKeys, LetATransactionRunIfTheyAreUnchanged) {
   watch();
   set("another");

@@ -40,10 +40,17 @@ struct StoredState {
   std::int64_t milliseconds_back = 0;     ///< by which read_snapshot has moved the times
 };
 
+struct ReadingOptions {
+  /// If the time of the log is after it, that time and all deadlines move back by the difference.
+  UnixTime time_max = kClockMax;
+  LogIndex changed_at = {};  ///< see Store::restore_at
+  /// Once Table::bytes exceeds it, the incomplete state is returned.
+  std::uint64_t bytes_max = UINT64_MAX;
+};
+
 Result<void> write_snapshot(const TableImage& image, std::optional<UnixTime> log_time,
                             SnapshotSink& sink);
-/// If the time of the log is after `time_max`, it and all deadlines move back by the difference.
 /// Errors: unsupported_protocol, a newer version wrote it; corrupt; those of the source.
-Result<StoredState> read_snapshot(ByteSource& source, UnixTime time_max = kClockMax);
+Result<StoredState> read_snapshot(ByteSource& source, const ReadingOptions& options = {});
 
 }  // namespace proa::kv

@@ -29,6 +29,16 @@ void StartupReplica::read(std::vector<Read> batch) {
   wait(std::move(waiting));
 }
 
+/// The writes of a batch are those of one client. Its place stays, since a timer may wait for it.
+void StartupReplica::withdraw(std::uint64_t client) {
+  for (Waiting& batch : waiting_) {
+    if (batch.writes.empty() || batch.writes.front().client != client) continue;
+    requests_ -= batch.requests();
+    bytes_ -= batch.bytes;
+    refuse(std::exchange(batch, {.deadline = batch.deadline}), Errc::not_leader, reason_());
+  }
+}
+
 void StartupReplica::wait(Waiting batch) {
   if (requests_ + batch.requests() > limits_.requests_max ||
       bytes_ + batch.bytes > limits_.bytes_max) {

@@ -23,6 +23,8 @@ class StartupReplica final : public Replica, public std::enable_shared_from_this
 
   void write(std::vector<Write> batch) override;
   void read(std::vector<Read> batch) override;
+  void withdraw(std::uint64_t client) override;
+  Error cause_of_delay() const override { return refusal(Errc::not_leader, reason_()); }
   ReplicaStatus status() const override { return {.self = self_}; }
   void hand_over(Replica& next) override;
 

@@ -79,7 +79,7 @@ TEST_F(StartupReplicaTest, RequestsGoOnInTheirOrderWhenRaftRuns) {
   write("a");
   read("b");
   write("c");
-  run_for(2s);
+  run_for(1s);
   EXPECT_EQ(answers, 0U);
   Recorder next;
   on_loop([&] { replica->hand_over(next); });
@@ -91,15 +91,27 @@ TEST_F(StartupReplicaTest, RequestsGoOnInTheirOrderWhenRaftRuns) {
 
 TEST_F(StartupReplicaTest, RequestsAreRefusedWithTheReasonAfterTheirWait) {
   write("a");
-  run_for(2s);
+  run_for(1s);
   read("b");
-  run_for(kLeaderWait - 2100ms);
+  run_for(kLeaderWait - 1100ms);
   EXPECT_TRUE(refusals.empty());
   run_for(200ms);
   EXPECT_EQ(refusals[Errc::not_leader], 1U);
   EXPECT_EQ(last_detail, "this server is starting");
   run_for(2s);
   EXPECT_EQ(refusals[Errc::not_leader], 2U);
+}
+
+TEST_F(StartupReplicaTest, AWithdrawnWriteDoesNotGoOn) {
+  write("a");
+  read("b");
+  on_loop([&] { replica->withdraw(0); });
+  write("c");
+  run_for(1ms);
+  EXPECT_EQ(refusals[Errc::not_leader], 1U);
+  Recorder next;
+  on_loop([&] { replica->hand_over(next); });
+  EXPECT_EQ(next.received, "b c ");
 }
 
 TEST_F(StartupReplicaTest, RequestsBeyondTheLimitsAreRefusedAtOnce) {

@@ -86,7 +86,9 @@ void ClientConnection::end_once_delivered(Instant written_at) {
   const Duration waited = now - written_at;
   const bool sends = discard_input() || now < sends_until_;
   // No input follows QUIT, and a client may delay its acknowledgement by 40 ms.
-  const bool has_quit = session_.last_command == "quit" && discarded_bytes_ + unread_bytes() == 0;
+  // TLS drops the replies that a full socket has not taken.
+  const bool has_quit = session_.last_command == "quit" && discarded_bytes_ + unread_bytes() == 0 &&
+                        stream_->unacknowledged_bytes() <= kLongPipelineBytes;
   const bool may_lose_replies =
       !input_ended_ && !client_is_gone_ && !has_quit &&
       ((sends && waited < kSendingLimit) || stream_->unacknowledged_bytes() > 0);

@@ -9,6 +9,7 @@
 #include "server/redis/local_commands.hpp"
 #include "server/redis/query_in_log.hpp"
 #include "server/replica/fail_all.hpp"
+#include "server/replica/memory_budget.hpp"
 
 namespace proa::server {
 
@@ -18,7 +19,6 @@ constexpr std::size_t kReceiveChunkBytes = std::size_t{16} << 10;
 constexpr std::size_t kReadBatchBytesMax = std::size_t{1} << 20;
 /// A client without the password gets no more memory for the replies that it does not read.
 constexpr std::size_t kUnsentBytesBeforeLoginMax = 1024;
-constexpr const char* kOutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
 /// A web page can make a browser send an HTTP request here, whose body would be read as commands.
 /// Such a request begins with POST or soon has the line `Host:`.
@@ -58,6 +58,7 @@ void ClientConnection::on_readable() {
   }
   if (!may_receive()) return;
   receive();
+  if (input_ended_ && drop_if_reset()) return;
   handle_requests();
   // Without a wait in FlushQueue: the client may connect again, and must not count twice.
   if (input_ended_ && is_done()) end();
@@ -67,6 +68,8 @@ void ClientConnection::receive() {
   if (input_ended_) return;
   session_.active_at = session_.server->runtime->now();
   no_leader_.reset();
+  if (!request_) received_at_ = session_.active_at;
+  if (!request_ && unanswered() == 0) overdue_.reset();
   if (replies_.empty() && !request_ && unread_bytes() == 0) {
     pipeline_start_ = replies_.next_number();
     memory_wait_ = MemoryWait::none;
@@ -86,6 +89,7 @@ void ClientConnection::receive() {
 void ClientConnection::handle_requests() {
   wait_ = Wait::nothing;
   count_memory();
+  session_.server->check_memory();
   step_bytes_ = unread_bytes();  // a pipeline waits as a whole, so that it stays one batch
   // flush() must find that the client does not read before short replies fill the outbox.
   for (std::size_t handled = 1; handle_next_request(); ++handled) {
@@ -160,10 +164,8 @@ bool ClientConnection::handle_next_request() {
       refuse_malformed(request.error());
       return false;
     }
-    if (!request->has_value()) {
-      input_ended_ ? finish() : await_bytes();
-      return false;
-    }
+    if (!request->has_value()) return await_rest();
+    upload_bytes_ = 0;
     request_ = std::move(**request);
     const bool is_kept = !request_->arguments.empty();
     received_.take(request_->bytes,
@@ -171,6 +173,17 @@ bool ClientConnection::handle_next_request() {
   }
   if (!handle(*request_)) return false;
   request_.reset();
+  return true;
+}
+
+/// The next request is incomplete.
+bool ClientConnection::await_rest() {
+  if (input_ended_ || has_memory_for_upload()) {
+    input_ended_ ? finish() : await_bytes();
+    return false;
+  }
+  if (in_flight(Route::write) > 0) return wait_for(Wait::replies);  // they may free memory
+  parser_.refuse(received_.unread(), kOutOfMemory);
   return true;
 }
 
@@ -208,7 +221,7 @@ bool ClientConnection::handle(const resp::Request& request) {
   if (!error.empty()) {
     refuse_command(error, chosen.command);
   } else {
-    if (is_paused(*chosen.command)) {
+    if (overdue_ == nullptr && is_paused(*chosen.command)) {
       paused_ = chosen.command;
       return wait_for(Wait::pause);
     }
@@ -224,21 +237,17 @@ bool ClientConnection::handle(const resp::Request& request) {
 std::string ClientConnection::refusal_of(const CommandSpec& command) const {
   if (session_.needs_login && !has_flag(command.name, "no_auth"))
     return "NOAUTH Authentication required.";
-  ServerContext& server = *session_.server;
   const auto* const control = std::get_if<TransactionControl>(&command.run);
   const bool is_queued = session_.transaction && control == nullptr && !ends_transaction(command);
   // No command on keys has this flag, and has_flag is slow.
   if (is_queued && local_command(command) != nullptr && has_flag(command.name, "no_multi")) {
     return "ERR Command not allowed inside a transaction";
   }
-  if (!server.is_out_of_memory()) return {};
-  const auto stores = [](const CommandSpec* one) {
-    return one->writes && has_flag(one->name, "denyoom");
-  };
+  if (!session_.server->is_out_of_memory()) return {};
   const bool needs_memory =
       command.name == "exec" && session_.transaction
-          ? std::ranges::any_of(session_.transaction->commands, stores, &QueuedCommand::command)
-          : is_queued || stores(&command);
+          ? std::ranges::any_of(session_.transaction->commands, adds_data, &QueuedCommand::command)
+          : adds_data(&command) || (is_queued && !command.writes);
   return needs_memory ? kOutOfMemory : "";
 }
 
@@ -262,7 +271,8 @@ bool ClientConnection::is_paused(const CommandSpec& command) const {
 
 bool ClientConnection::run(const CommandSpec& command, Arguments arguments) {
   if (command.runs_alone && unanswered() > 0) return wait_for(Wait::replies);
-  if (!session_.server->open_writes->may_add() && may_need_log(command)) return wait_for_share();
+  if (!session_.server->open_writes->may_add() && overdue_ == nullptr && may_need_log(command))
+    return wait_for_share();
   runs_alone_ = command.runs_alone;
   if (const auto* const control = std::get_if<TransactionControl>(&command.run)) {
     return control_transaction(*control, arguments);
@@ -281,7 +291,9 @@ bool ClientConnection::run(const CommandSpec& command, Arguments arguments) {
 void ClientConnection::run_local(LocalCommand command, Arguments arguments) {
   command(session_, arguments);
   if (Fn<void(ReplyDone)> later = std::exchange(session_.later, {})) {
-    return later(await_reply(Route::server, expected_reply()));
+    ExpectedReply expected = expected_reply();
+    expected.has_limit = false;  // SAVE takes as long as the data needs
+    return later(await_reply(Route::server, std::move(expected)));
   }
   if (session_.reply.starts_with('-')) ++session_.server->counters.error_replies;
   reply_encoded(std::exchange(session_.reply, {}));
@@ -316,17 +328,22 @@ bool ClientConnection::add_to_batch(DataRequest request, ExpectedReply expected)
     combine(std::move(request), *needed, route, std::move(expected));
     return true;
   }
+  expected.padding_bytes = padding_of(request);
+  // The leader would refuse it, although the writes before it may free memory or need none.
+  if (expected.padding_bytes > 0 && in_flight(Route::write) > 0 &&
+      session_.server->may_be_out_of_memory(replies_.padding_bytes() + expected.padding_bytes)) {
+    return wait_for(Wait::replies);
+  }
   const SharedBytes entry = command != nullptr ? kv::encode_command(*command)
                                                : encode_as_command(std::get<kv::Query>(request));
-  expected.padding_bytes = padding_of(request);
   add_write(entry, route, std::move(expected));
   return true;
 }
 
 void ClientConnection::allow_giving_back(Read& read) {
-  read.give_back = [weak = weak_from_this()](std::vector<Read> rest) {
+  read.give_back = [weak = weak_from_this(), given_up = reads_given_up_](std::vector<Read> rest) {
     const auto self = weak.lock();
-    if (self == nullptr) return;
+    if (self == nullptr || self->reads_given_up_ != given_up) return;
     self->allow_giving_back(rest.front());
     std::ranges::move(self->reads_, std::back_inserter(rest));
     self->reads_ = std::move(rest);

@@ -8,6 +8,7 @@
 
 #include "proa/transport/streams/awaited_stream.hpp"
 #include "proa/transport/streams/receive_buffer.hpp"
+#include "server/redis/answer_clock.hpp"
 #include "server/redis/combined_writes.hpp"
 #include "server/redis/command_table.hpp"
 #include "server/redis/outbox.hpp"
@@ -24,8 +25,8 @@ namespace proa::server {
 /// arrive while the replica has a batch of reads form the next batch. The limits of
 /// RedisServerOptions, OpenWrites and LongWork stop it from handling more requests. After malformed
 /// bytes the connection is closed, once the requests before them are answered. So it is when the
-/// client has closed it, or only its sending half: what has arrived is carried out. Threads: the
-/// loop.
+/// client has closed it, or only its sending half: what has arrived is carried out, unless
+/// AnswerClock ends it. Threads: the loop.
 class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
  public:
   /// `closed` runs once, when the connection ends by itself.
@@ -70,6 +71,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void receive();
   void handle_requests();
   bool handle_next_request();
+  bool await_rest();
   bool handle(const resp::Request& request);
   bool run(const CommandSpec& command, Arguments arguments);
   bool wait_for(Wait what);
@@ -91,6 +93,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
 
   // In client_writes.cpp.
   std::size_t padding_of(const DataRequest& request) const;
+  bool has_memory_for_upload();
   bool awaits_memory(bool lacks_memory);
   void add_write(const SharedBytes& entry, Route route, ExpectedReply expected);
   std::optional<CombinedWrites::Size> size_if_combined(const DataRequest& request,
@@ -144,6 +147,13 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void follow_failures();
   bool has_unrefused_write();
 
+  // In client_deadline.cpp.
+  std::optional<Duration> time_waited() const;
+  void watch_time();
+  bool drop_if_reset();
+  void end_overdue_requests();
+  void receive_waiting_input();
+
   // In client_long_work.cpp.
   static constexpr std::size_t kLongReplyBytes = std::size_t{32} << 10;
   bool may_begin(bool ClientConnection::* waits, void (ClientConnection::*resume)());
@@ -185,6 +195,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   ReplyQueue replies_ = {};
   Outbox outbox_ = {};
   std::size_t counted_bytes_ = 0;      ///< part of ServerContext::client_bytes
+  std::size_t upload_bytes_ = 0;       ///< announced by the request that is arriving
   std::size_t undelivered_bytes_ = 0;  ///< in the socket; see notice_slow_reading()
 
   Wait wait_ = Wait::nothing;
@@ -201,6 +212,13 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::uint64_t pipeline_start_ = 0;       ///< number of the first reply since all were answered
   bool first_has_failed_ = false;          ///< that reply is an error that has not left yet
   std::unique_ptr<Error> no_leader_ = {};  ///< of a command that further requests waited behind
+
+  AnswerClock clock_ = {};
+  Instant received_at_ = {};  ///< of request_ and the unread bytes
+  bool time_is_watched_ = false;
+  bool awaited_room_ = false;            ///< the last write to the socket has left replies
+  std::unique_ptr<Error> overdue_ = {};  ///< the refusal for all requests that are received
+  std::uint64_t reads_given_up_ = 0;     ///< how often; the replica may still have those reads
 
   bool awaits_delivery_ = false;     ///< see end_once_delivered()
   std::size_t discarded_bytes_ = 0;  ///< input since finish()

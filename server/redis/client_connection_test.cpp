@@ -202,7 +202,7 @@ TEST_F(ClientConnectionTest, RefusesAPipelineOfCopiesAtTheMemoryLimit) {
   settle();
   for (int round = 0; round < 5; ++round)
     answer();
-  EXPECT_EQ(replica->store.key_count(), 5U);
+  EXPECT_EQ(replica->store.key_count(), 4U);
   EXPECT_THAT(take_received(client), HasSubstr("-OOM"));
 }
 

@@ -30,6 +30,7 @@ void ClientConnection::note_failure(std::uint64_t number, const Error& error) {
 /// Requests that were received and have waited behind a command do not wait for a leader a second
 /// time. The next receive() ends this: what is still in the socket may be new.
 std::optional<Error> ClientConnection::refusal_of_batches() {
+  if (overdue_ != nullptr) return *overdue_;
   if (no_leader_ != nullptr && session_.server->replica->status().leader) no_leader_.reset();
   return no_leader_ == nullptr ? std::nullopt : std::optional{*no_leader_};
 }

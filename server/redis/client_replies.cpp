@@ -4,6 +4,7 @@
 #include "server/redis/client_connection.hpp"
 #include "server/redis/error_text.hpp"
 #include "server/redis/query_in_log.hpp"
+#include "server/replica/memory_budget.hpp"
 
 // The replies of a connection, from the replica to the socket.
 
@@ -12,12 +13,14 @@ namespace proa::server {
 ExpectedReply ClientConnection::expected_reply() const {
   return {.protocol = session_.protocol,
           .request_bytes = request_ ? request_->bytes : 0,
+          .arrived_at = received_at_,
           .is_silent = session_.is_silent()};
 }
 
 ReplyDone ClientConnection::await_reply(Route route, ExpectedReply expected) {
   ++in_flight(route);
   expected.route = route;
+  expected.is_open = true;
   const std::uint64_t number = replies_.add(std::move(expected));
   return [weak = weak_from_this(), number](Result<kv::Reply> reply) {
     if (const auto self = weak.lock()) self->on_reply(number, std::move(reply));
@@ -43,8 +46,11 @@ void ClientConnection::reply_encoded(std::string text) {
 }
 
 void ClientConnection::on_reply(std::uint64_t number, Result<kv::Reply> reply) {
-  if (!stream_.is_open()) return;
+  if (!stream_.is_open() || !replies_.is_open(number)) return;
   ExpectedReply& expected = replies_.at(number);
+  expected.is_open = false;
+  if (reply) clock_.on_executed(expected.arrived_at);
+  if (!expected.has_limit) clock_.restart(session_.server->runtime->now());
   const Route route = expected.route;
   PROA_ASSERT(in_flight(route) > 0);
   --in_flight(route);
@@ -80,6 +86,7 @@ void ClientConnection::flush_later() {
 
 void ClientConnection::flush() {
   if (!stream_.is_open()) return;
+  clock_.limit_to(session_.server->runtime->now());
   if (first_has_failed_ || no_leader_ != nullptr) follow_failures();
   outbox_.exempt_short_replies(may_store_short_replies());
   const std::size_t unsent_max = session_.server->options.unsent_bytes_max;
@@ -95,6 +102,7 @@ void ClientConnection::flush() {
   // Thousands of clients may be idle. Open commands share the buffer; each would keep a new one.
   if (replies_.empty() && !session_.transaction) received_.shrink();
   count_memory();
+  watch_time();
   if (!input_ended_) is_finishing_ ? await_bytes() : store_requests_if_unread();
   if (is_done()) {
     if (input_ended_) return end();
@@ -109,6 +117,8 @@ void ClientConnection::write_replies() {
   if (!client_is_gone_) {
     const std::size_t before = outbox_.bytes();
     const auto written = outbox_.write_to(*stream_);
+    if (std::exchange(awaited_room_, !outbox_.empty()) || before >= kLongReplyBytes)
+      clock_.restart(session_.server->runtime->now());
     if (outbox_.bytes() < before) {
       session_.active_at = session_.server->runtime->now();
       if (before >= kLongReplyBytes || !outbox_.empty()) {
@@ -127,7 +137,9 @@ void ClientConnection::write_replies() {
 std::size_t ClientConnection::memory() const {
   const std::size_t queued = session_.transaction ? session_.transaction->bytes : 0;
   const std::size_t parsed = request_ ? request_->bytes : 0;
-  return received_.unread_bytes() + parsed + queued + session_.watched_bytes + request_bytes() +
+  const std::size_t requests = parsed + queued + request_bytes();
+  return std::max(unread_bytes(), upload_bytes_) + requests +
+         copies_of_requests(upload_bytes_ + requests) + session_.watched_bytes +
          replies_.reply_bytes() + outbox_.bytes();
 }
 

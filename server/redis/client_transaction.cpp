@@ -17,6 +17,7 @@ struct ClientConnection::Watching {
   std::size_t asked = 0;  ///< the keys from here on still point into the request
   std::size_t unanswered = 0;
   std::vector<Result<kv::Reply>> failures = {};
+  std::uint64_t number = 0;  ///< of its reply
   ReplyDone done = {};
 };
 
@@ -278,8 +279,8 @@ void ClientConnection::watch(Arguments arguments) {
       session_.watched_bytes + request_->bytes > session_.server->options.request.request_bytes;
   if (full) return refuse_watch("ERR too many watched keys");
   session_.watched_bytes += request_->bytes;
-  const auto watching =
-      std::make_shared<Watching>(Watching{.done = await_reply(Route::server, expected_reply())});
+  const auto watching = std::make_shared<Watching>(Watching{
+      .number = replies_.next_number(), .done = await_reply(Route::server, expected_reply())});
   watching->keys.reserve(keys.size());
   for (const SharedBytes& key : keys)
     watching->keys.push_back({.key = key});
@@ -318,6 +319,7 @@ void ClientConnection::refuse_watch(std::string_view error) {
 
 void ClientConnection::on_watched(const std::shared_ptr<Watching>& watching, std::size_t position,
                                   Result<kv::Reply> reply) {
+  if (!replies_.is_open(watching->number)) return;
   if (const auto* const version = reply ? std::get_if<std::int64_t>(&*reply) : nullptr) {
     watching->keys[position].version = *version;
   } else {

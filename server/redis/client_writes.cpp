@@ -13,6 +13,7 @@ namespace {
 /// More reads cost the servers more in the log than a write gains.
 constexpr std::size_t kReadsToLogMax = 8;
 constexpr std::uint64_t kOpenCopiesMin = 2;
+constexpr std::size_t kUploadBytesMin = std::size_t{64} << 10;
 }  // namespace
 
 /// What a write counts for memory that it may need beyond its request. For SETRANGE these are the
@@ -28,6 +29,25 @@ std::size_t ClientConnection::padding_of(const DataRequest& request) const {
       server.options.memory_max - std::min(server.options.memory_max, server.used_memory());
   const std::uint64_t copies = std::max<std::uint64_t>(left / kv::kValueBytesMax, kOpenCopiesMin);
   return server.options.bytes_in_flight_max / copies;
+}
+
+/// A large request counts as soon as it has announced its length. One that adds no data, such as a
+/// long DEL, needs only room beside the other clients.
+bool ClientConnection::has_memory_for_upload() {
+  const ServerContext& server = *session_.server;
+  const std::size_t announced = parser_.announced_bytes();
+  if (server.options.memory_max == 0 || announced <= std::max(upload_bytes_, kUploadBytesMin))
+    return true;
+  upload_bytes_ = announced;
+  count_memory();
+  const CommandSpec* const command = find_command(parser_.name(received_.unread()));
+  const bool fits = command == nullptr || adds_data(command)
+                        ? !server.is_out_of_memory()
+                        : server.client_bytes <= server.options.memory_max;
+  if (fits) return true;
+  upload_bytes_ = 0;
+  count_memory();
+  return false;
 }
 
 /// The writes before a command may free the memory that it lacks. If they do not, the pipeline
@@ -76,6 +96,7 @@ void ClientConnection::combine(DataRequest&& request, CombinedWrites::Size neede
   begin_write(expected);
   ++in_flight(route);
   expected.route = route;
+  expected.is_open = true;
   const std::uint64_t number = replies_.add(std::move(expected));
   if (!combined_.has_room_for(needed, number)) end_combining();
   combined_.add(std::move(request), needed, std::move(request_->arguments), number);

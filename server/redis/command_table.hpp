@@ -53,6 +53,8 @@ struct ChosenCommand {
 ChosenCommand choose_command(Arguments arguments);
 std::string wrong_arity_text(std::string_view command);
 LocalCommand local_command(const CommandSpec& command);  ///< nullptr: another kind
+/// It is refused at the memory limit.
+bool adds_data(const CommandSpec* command);
 
 bool arity_fits(const CommandSpec& command, std::size_t arguments);
 

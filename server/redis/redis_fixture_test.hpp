@@ -45,6 +45,13 @@ class FakeReplica final : public Replica {
     for (Read& one : batch)
       reads.push_back(std::move(one));
   }
+  void withdraw(std::uint64_t client) override {
+    if (!holds_writes) return;
+    for (Write& one : std::exchange(writes, {})) {
+      one.client == client ? one.done(refused(Errc::deadline, "withdrawn"))
+                           : writes.push_back(std::move(one));
+    }
+  }
   ReplicaStatus status() const override {
     on_status();
     return now;
@@ -88,6 +95,7 @@ class FakeReplica final : public Replica {
 
   kv::Store store;
   std::uint64_t index = 0;
+  bool holds_writes = false;  ///< they have not left this server
   std::vector<Write> writes = {};
   std::vector<Read> reads = {};
   std::vector<Fn<void(Result<void>)>> snapshots = {};

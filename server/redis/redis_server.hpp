@@ -24,7 +24,7 @@ class RedisServer {
   void set_replica(std::shared_ptr<Replica> replica);
   /// Accepts no more clients and requests, answers the accepted requests and closes every
   /// connection; then `stopped` runs, on the loop. Answering first matters: a client that loses its
-  /// connection before the reply repeats the write. Never ends if the replica does not answer, so
+  /// connection before the reply repeats the write. A large request or a slow reader takes long, so
   /// the caller needs a time limit.
   void stop(Fn<void()> stopped);
   ServerAddress address() const;

@@ -27,7 +27,7 @@ struct RedisServerOptions {
   /// Keys, values, unexecuted commands and unread replies count. Replies to GET and MGET that wait
   /// behind `unsent_bytes_max` do not, since they share their values with the keys. Nor do the
   /// replies that a leader holds for a follower, or up to 12 MiB of buffers for each connection
-  /// with large requests. A transaction that has begun can exceed the limit.
+  /// with large requests. MemoryBudget counts what accepted commands will store.
   std::uint64_t memory_max = 0;
   /// A client that sends and reads nothing for so long is disconnected, also after QUIT; after a
   /// long reply it may take twice as long. One that waits for its turn is not idle. 0: never.

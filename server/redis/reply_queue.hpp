@@ -38,10 +38,13 @@ struct ExpectedReply {
   Route route = Route::server;
   std::size_t request_bytes = 0;
   std::size_t padding_bytes = 0;  ///< see ClientConnection::padding_of()
-  bool is_silent = false;         ///< it is not sent
-  bool shares_values = false;     ///< with the store, so it needs no memory for them
-  std::uint16_t held_bytes = 0;   ///< see ReplyQueue::holds_back()
-  std::size_t reply_bytes = 0;    ///< see ReplyQueue::count()
+  Instant arrived_at = {};
+  bool is_open = false;          ///< it waits for ClientConnection::on_reply
+  bool has_limit = true;         ///< of AnswerClock
+  bool is_silent = false;        ///< it is not sent
+  bool shares_values = false;    ///< with the store, so it needs no memory for them
+  std::uint16_t held_bytes = 0;  ///< see ReplyQueue::holds_back()
+  std::size_t reply_bytes = 0;   ///< see ReplyQueue::count()
   std::unique_ptr<Transaction> transaction = {};  ///< of EXEC
 };
 
@@ -61,6 +64,9 @@ class ReplyQueue {
 
   bool empty() const { return replies_.empty(); }
   std::size_t size() const { return replies_.size(); }
+  const ExpectedReply& front() const { return replies_.front(); }
+  std::uint64_t first_number() const { return first_; }
+  bool is_open(std::uint64_t number) { return number >= first_ && at(number).is_open; }
   std::uint64_t next_number() const { return first_ + size(); }  ///< for add()
   bool is_next_known() const;
   /// The next reply is not known, and the outbox has at most its `held_bytes`. These wait for it,

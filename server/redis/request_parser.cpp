@@ -104,11 +104,22 @@ Result<bool> RequestParser::read_argument_length(ByteView unread) {
   return true;
 }
 
-/// False while the first argument has not been read.
-bool RequestParser::is_command(ByteView unread, std::string_view name) const {
-  if (arguments_.empty()) return false;
-  const Piece& first = arguments_.front();
-  return equal_ignoring_case(text_of(unread.subspan(first.offset, first.bytes)), name);
+ByteView RequestParser::name(ByteView unread) const {
+  if (arguments_.empty()) return {};
+  return unread.subspan(arguments_.front().offset, arguments_.front().bytes);
+}
+
+bool RequestParser::is_command(ByteView unread, std::string_view command) const {
+  return equal_ignoring_case(text_of(name(unread)), command);
+}
+
+void RequestParser::refuse(ByteView unread, std::string error) {
+  refusal_ = std::move(error);
+  skips_watch_ = is_command(unread, "WATCH");
+  arguments_left_ = count_.value() - arguments_.size();
+  if (!argument_bytes_) return;
+  skipped_bytes_ = *argument_bytes_;
+  *argument_bytes_ += kEndBytes;
 }
 
 /// For the next argument. The dump in `RESTORE key ttl dump` is longer than its value.
@@ -121,20 +132,14 @@ Result<bool> RequestParser::read_argument(ByteView unread) {
   PROA_TRY(const bool has_length, read_argument_length(unread));
   if (!has_length) return false;
   if (*argument_bytes_ > limits_.argument_bytes && *argument_bytes_ > argument_bytes_max(unread)) {
-    refusal_ = "ERR string exceeds maximum allowed size (proto-max-bulk-len): it has " +
-               std::to_string(*argument_bytes_) + " bytes, allowed are " +
-               std::to_string(argument_bytes_max(unread));
+    refuse(unread, "ERR string exceeds maximum allowed size (proto-max-bulk-len): it has " +
+                       std::to_string(*argument_bytes_) + " bytes, allowed are " +
+                       std::to_string(argument_bytes_max(unread)));
   } else if (at_ + *argument_bytes_ > limits_.request_bytes) {
-    refusal_ = "ERR the request is longer than " + std::to_string(limits_.request_bytes) +
-               " bytes; send several";
+    refuse(unread, "ERR the request is longer than " + std::to_string(limits_.request_bytes) +
+                       " bytes; send several");
   }
-  if (!refusal_.empty()) {
-    skips_watch_ = is_command(unread, "WATCH");
-    arguments_left_ = *count_ - arguments_.size();
-    skipped_bytes_ = *argument_bytes_;
-    *argument_bytes_ += kEndBytes;
-    return false;
-  }
+  if (is_skipping()) return false;
   const std::size_t end = at_ + *argument_bytes_;
   if (unread.size() < end + kEndBytes) return false;
   if (text_of(unread.subspan(end, kEndBytes)) != "\r\n") {

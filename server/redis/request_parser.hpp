@@ -42,6 +42,13 @@ class RequestParser {
   Result<std::optional<Request>> next(const SharedBytes& unread);
   /// The last result was a piece of a request that is too large; more pieces follow.
   bool is_skipping() const { return !refusal_.empty(); }
+  /// After std::nullopt: the request that is arriving has at least so many bytes.
+  std::size_t announced_bytes() const {
+    return is_skipping() ? 0 : at_ + argument_bytes_.value_or(0);
+  }
+  ByteView name(ByteView unread) const;  ///< of that request; empty until it has arrived
+  /// Skips that request as one that is too large. Its announced_bytes() must not be 0.
+  void refuse(ByteView unread, std::string error);
   /// While set, Redis's small limits hold for a client that has not logged in.
   void set_before_login(bool is_before) { is_before_login_ = is_before; }
 
@@ -57,7 +64,7 @@ class RequestParser {
   Result<bool> read_count(ByteView unread);
   Result<bool> read_argument(ByteView unread);
   Result<bool> read_argument_length(ByteView unread);
-  bool is_command(ByteView unread, std::string_view name) const;
+  bool is_command(ByteView unread, std::string_view command) const;
   std::size_t argument_bytes_max(ByteView unread) const;
   Result<std::optional<std::string_view>> line(ByteView unread, const char* too_big);
   Request finish(const SharedBytes& unread);

@@ -2,6 +2,7 @@
 #include <array>
 
 #include "proa/base/detail/ascii.hpp"
+#include "server/redis/command_facts.hpp"
 #include "server/redis/command_table.hpp"
 #include "server/redis/error_text.hpp"
 #include "server/redis/local_commands.hpp"
@@ -178,6 +179,10 @@ LocalCommand local_command(const CommandSpec& command) {
   if (const auto* const local = std::get_if<LocalCommand>(&command.run)) return *local;
   const auto* const group = std::get_if<HasSubcommands>(&command.run);
   return group == nullptr ? nullptr : group->without;
+}
+
+bool adds_data(const CommandSpec* command) {
+  return command->writes && has_flag(command->name, "denyoom");
 }
 
 std::string wrong_arity_text(std::string_view command) {

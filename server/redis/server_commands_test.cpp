@@ -27,8 +27,22 @@ TEST_F(ServerCommands, AMemoryLimitRefusesWhatNeedsMemory) {
   EXPECT_EQ(ask(client, "MULTI\r\nPING\r\nEXEC\r\n"),
             "+OK\r\n" + kOutOfMemory +
                 "-EXECABORT Transaction discarded because of previous errors.\r\n");
+  EXPECT_EQ(ask(client, "MULTI\r\nDEL l\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n:0\r\n");
   EXPECT_EQ(ask(client, "DEL k\r\n"), ":1\r\n");
   EXPECT_EQ(ask(client, "SET l 1\r\n"), "+OK\r\n");
+}
+
+TEST_F(ServerCommands, AnUploadCountsWhenItAnnouncesItsLength) {
+  start({.memory_max = 150'000});
+  Client& first = connect();
+  Client& second = connect();
+  const std::string head = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$100000\r\n";
+  const std::string rest = std::string(100'000, 'v') + "\r\n";
+  send(first, head);
+  EXPECT_EQ(ask(second, head + rest + "PING\r\n"), kOutOfMemory + "+PONG\r\n");
+  EXPECT_EQ(ask(first, rest), "+OK\r\n");
+  const std::string long_key = "$50000\r\n" + std::string(50'000, 'k') + "\r\n";
+  EXPECT_EQ(ask(second, "*4\r\n$3\r\nDEL\r\n" + long_key + long_key + "$1\r\nk\r\n"), ":1\r\n");
 }
 
 TEST_F(ServerCommands, ATransactionThatNeedsMemoryIsDiscardedAtTheLimit) {

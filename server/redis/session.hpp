@@ -68,20 +68,21 @@ struct ServerContext {
     return replica->stored_bytes() + replica->forwarded_bytes() + client_bytes;
   }
   /// Asks the replica at most once in kMemoryCheckPause.
-  bool is_out_of_memory() {
-    if (options.memory_max == 0) return false;
+  void check_memory() {
+    if (options.memory_max == 0) return;
     const Instant now = runtime->now();
-    if (now >= next_memory_check) {
-      next_memory_check = now + kMemoryCheckPause;
-      unapplied_bytes = replica->unapplied_bytes();
-      replica_bytes = used_memory() - client_bytes;
-    }
-    return replica_bytes + client_bytes > options.memory_max;
+    if (now < next_memory_check) return;
+    next_memory_check = now + kMemoryCheckPause;
+    unapplied_bytes = replica->unapplied_bytes();
+    replica_bytes = used_memory() - client_bytes;
+  }
+  /// As of check_memory().
+  bool is_out_of_memory() const {
+    return options.memory_max > 0 && replica_bytes + client_bytes > options.memory_max;
   }
   /// Or would be with `more` bytes, once this follower has applied its writes.
-  bool may_be_out_of_memory(std::uint64_t more) {
-    if (options.memory_max == 0) return false;
-    return is_out_of_memory() ||
+  bool may_be_out_of_memory(std::uint64_t more) const {
+    return options.memory_max > 0 &&
            replica_bytes + unapplied_bytes + client_bytes + more > options.memory_max;
   }
   void check_memory_again_if_full() {

@@ -28,6 +28,8 @@ void Expirer::check_later() {
     if (self == nullptr) return;
     self->is_scheduled_ = false;
     if (!self->leads_) return;
+    // Data of an earlier release, or a backup, may have a later time than the entries.
+    self->raft_.raise_time(kv::wall_time(self->store_->log_time()));
     if (!self->is_appending_) self->is_due() ? self->append() : self->halve_entries();
     self->check_later();
   });
@@ -35,7 +37,7 @@ void Expirer::check_later() {
 
 bool Expirer::is_due() const {
   const std::optional<WallTime> deadline = store_->next_deadline();
-  const kv::UnixTime now = std::max(kv::unix_time(runtime_->wall_clock()), store_->log_time());
+  const kv::UnixTime now = std::max(kv::unix_time(raft_.now()), store_->log_time());
   return deadline && kv::unix_time(*deadline) <= now;
 }
 

@@ -22,7 +22,7 @@ namespace proa::server {
 //                  key_count: u8 kind, u32 number of keys, bytes each key
 //         answer   u64 read index, u8 whether replies follow; if 1: u32 number of replies, bytes
 //                  each reply; if 0: the follower answers from its own store once it has applied
-//                  the read index. Then the clock of the leader: u64 seconds since 1970,
+//                  the read index. Then the time of the leader: u64 seconds since 1970,
 //                  u32 nanoseconds
 //
 // The kind 34 must not be reused.
@@ -42,7 +42,7 @@ SharedBytes encode_forwarded_read(LogIndex applied, const std::vector<Read>& bat
 struct ForwardedAnswer {
   LogIndex index = {};  ///< a store that has applied it includes every write acknowledged before
   std::optional<std::vector<kv::Reply>> replies = {};  ///< in the order of the queries
-  WallTime now = {};                                   ///< by the clock of the leader
+  WallTime now = {};                                   ///< Raft::now of the leader
 };
 SharedBytes encode(const ForwardedAnswer& answer);
 

@@ -1,6 +1,7 @@
 #include "server/replica/raft_replica.hpp"
 
 #include <algorithm>
+#include <any>
 #include <utility>
 
 #include "server/replica/fail_all.hpp"
@@ -9,16 +10,39 @@
 namespace proa::server {
 namespace {
 
-constexpr Duration kCheckPause = std::chrono::seconds{1};
 constexpr Duration kCatchUpLimit = std::chrono::seconds{1};
 constexpr std::size_t kBytesPerKey = 128;  ///< beside its name and value, about
 
+Result<kv::Reply> reply_of(Result<Applied> applied) {
+  if (!applied) {
+    Error why = std::move(applied).error();
+    // A leader that takes no requests of followers. Clients cannot reach it from here.
+    if (why.code == Errc::unsupported_by_leader && why.leader) why.code = Errc::peer_unreachable;
+    return fail(std::move(why));
+  }
+  auto* const reply = std::any_cast<kv::Reply>(&applied->response);
+  PROA_ASSERT(reply != nullptr);
+  return std::move(*reply);
+}
+
+/// The writes of a batch that Raft has got. Their callbacks share it, and so need no allocation.
+struct ProposedWrites {
+  std::shared_ptr<MemoryBudget> memory = {};
+  std::vector<std::pair<ReplyDone, MemoryBudget::Share>> writes = {};
+
+  void end(std::size_t which, Result<Applied> applied) {
+    auto& [done, share] = writes[which];
+    if (memory != nullptr) memory->give_back(share);
+    std::exchange(done, {})(reply_of(std::move(applied)));
+  }
+};
+
 }  // namespace
 
-void forward_writes(Config& config) {
+void forward_writes(Config& config, std::shared_ptr<MemoryBudget> memory) {
   config.forward_to_leader = true;
   config.leader_wait = kLeaderWait;
-  config.responses = std::make_shared<ReplyCodec>();
+  config.responses = std::make_shared<ReplyCodec>(std::move(memory));
 }
 
 std::shared_ptr<RaftReplica> RaftReplica::create(RaftReplicaParts parts) {
@@ -53,24 +77,28 @@ void RaftReplica::start() {
   leader_.emplace(parts_.runtime, parts_.calls);
   expirer_ = std::make_shared<Expirer>(parts_.runtime, raft(), parts_.store);
   on_raft_event();
-  check_later();
 }
 
 void RaftReplica::on_raft_event() {
+  const Term led = leads() ? status_.term : Term{};
   status_ = raft().status();
+  if (parts_.memory != nullptr) set_view_of_memory(led);
   leader_->follow(leads() ? std::nullopt : status_.leader);
   expirer_->follow(leads());
 }
 
-/// Ends writes that wait in vain.
-void RaftReplica::check_later() {
-  Runtime& runtime = *parts_.runtime;
-  runtime.start_timer(runtime.now() + kCheckPause, [weak = weak_from_this()] {
+/// `led`: the term in which this server led before the event.
+void RaftReplica::set_view_of_memory(Term led) {
+  using View = MemoryBudget::View;
+  if (!leads()) return parts_.memory->set_view(status_.leader ? View::of_follower : View::complete);
+  if (status_.term == led) return;
+  parts_.memory->set_view(View::of_new_leader);
+  auto on_applied = [weak = weak_from_this(), term = status_.term](const Result<LogIndex>&) {
     const auto self = weak.lock();
-    if (self == nullptr) return;
-    self->check_proposed_writes();
-    self->check_later();
-  });
+    if (self != nullptr && self->leads() && self->status_.term == term)
+      self->parts_.memory->set_view(View::complete);
+  };
+  raft().wait_applied(status_.last_log.index).then(std::move(on_applied));
 }
 
 bool RaftReplica::is_removed() const {
@@ -177,28 +205,60 @@ ReplyDone RaftReplica::after_catching_up(ReplyDone done) {
   };
 }
 
-void RaftReplica::write(std::vector<Write> batch) {
-  if (proposed_writes_.is_stalled()) check_proposed_writes();
-  if (!may_wait() || proposed_writes_.is_stalled()) {
-    const Error why = may_wait() ? ProposedWrites::refusal() : not_leader();
-    return parts_.runtime->loop().post(
-        [batch = std::move(batch), why]() mutable { fail_all(batch, why); });
+/// False: the write is refused. The leader decides on forwarded writes. Those that make much from a
+/// short command count here too, since this server may lead before they leave.
+bool RaftReplica::admit(Write& write, MemoryBudget::Share& share) {
+  const bool is_forwarded = !leads() && status_.leader;
+  if (parts_.memory == nullptr || (is_forwarded && write.padding_bytes == 0)) return true;
+  const Result<kv::Command> command = kv::decode_command(write.command);
+  PROA_ASSERT(command.has_value());
+  auto taken = parts_.memory->take(*command, write.command.size());
+  if (taken && *taken) {
+    share = **taken;
+    return true;
   }
+  Result<kv::Reply> reply = kv::Reply{kv::Refusal{kOutOfMemory}};
+  if (!taken) reply = fail(std::move(taken).error());
+  parts_.runtime->loop().post([done = std::move(write.done), reply = std::move(reply)]() mutable {
+    done(std::move(reply));
+  });
+  return false;
+}
+
+void RaftReplica::write(std::vector<Write> batch) {
+  if (!may_wait()) {
+    return parts_.runtime->loop().post(
+        [batch = std::move(batch), why = not_leader()]() mutable { fail_all(batch, why); });
+  }
+  const auto open = std::make_shared<ProposedWrites>(ProposedWrites{.memory = parts_.memory});
+  open->writes.reserve(batch.size());
   std::vector<CommandWithExtensions> commands;
   commands.reserve(batch.size());
   for (Write& one : batch) {
+    MemoryBudget::Share share;
+    if (!admit(one, share)) continue;
     if (!leads()) {
       forwarded_writes_ += one.requests;
       sent_bytes_ += one.command.size() + one.padding_bytes + one.requests * kBytesPerKey;
     }
-    commands.push_back({.command = one.command, .client = one.client});
+    commands.push_back({.command = std::move(one.command), .client = one.client});
     if (one.catches_up) one.done = after_catching_up(std::move(one.done));
+    open->writes.emplace_back(std::move(one.done), share);
   }
-  proposed_writes_.add(std::move(batch), raft().apply_all(std::move(commands)));
+  std::size_t which = 0;
+  for (Future<Applied>& applied : raft().apply_all(std::move(commands))) {
+    applied.then([open, which](Result<Applied> result) { open->end(which, std::move(result)); });
+    ++which;
+  }
 }
 
-void RaftReplica::check_proposed_writes() {
-  proposed_writes_.check(parts_.runtime->now(), raft().status());
+void RaftReplica::withdraw(std::uint64_t client) {
+  // It fails only if Raft stops or is busy. The outcome of the writes is then unknown.
+  raft().withdraw(client).then([](const Result<void>&) {});
+}
+
+Error RaftReplica::cause_of_delay() const {
+  return leads() || status_.leader ? Replica::cause_of_delay() : not_leader();
 }
 
 // ---- Calls of followers ----

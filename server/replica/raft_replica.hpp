@@ -12,7 +12,7 @@
 #include "server/replica/expirer.hpp"
 #include "server/replica/forwarded_messages.hpp"
 #include "server/replica/large_answers.hpp"
-#include "server/replica/proposed_writes.hpp"
+#include "server/replica/memory_budget.hpp"
 #include "server/replica/replica.hpp"
 #include "server/replica/store_answers.hpp"
 #include "server/replica/store_reads.hpp"
@@ -21,14 +21,16 @@ namespace proa::server {
 
 /// Has Raft forward the writes of clients to the leader, for a state machine that is a kv::Store.
 /// Set Config::published to the address where Redis clients reach this server: ROLE shows it.
-void forward_writes(Config& config);
+/// `memory`: that of RaftReplicaParts.
+void forward_writes(Config& config, std::shared_ptr<MemoryBudget> memory = nullptr);
 
 struct RaftReplicaParts {
   std::shared_ptr<Runtime> runtime = {};
   Raft* raft = nullptr;  ///< created with `store`; outlives the replica
   std::shared_ptr<kv::Store> store = {};
   ServerId self = {};
-  std::shared_ptr<CallPort> calls = {};  ///< to the other servers
+  std::shared_ptr<CallPort> calls = {};       ///< to the other servers
+  std::shared_ptr<MemoryBudget> memory = {};  ///< nullptr: no limit
 };
 
 /// The replicated store behind the Raft node of this process. Raft brings the writes to the leader,
@@ -49,6 +51,8 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
 
   void write(std::vector<Write> batch) override;
   void read(std::vector<Read> batch) override;
+  void withdraw(std::uint64_t client) override;
+  Error cause_of_delay() const override;
   ReplicaStatus status() const override;
   bool leads() const override { return status_.role == Role::leader; }
   std::uint64_t stored_bytes() const override { return parts_.store->bytes(); }
@@ -76,8 +80,8 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   bool may_wait() const;  ///< a leader may soon take the requests of clients
   Error not_leader() const;
   void on_raft_event();
-  void check_later();
-  void check_proposed_writes();
+  void set_view_of_memory(Term led);
+  bool admit(Write& write, MemoryBudget::Share& share);
   void catch_up(Fn<void()> then);
   void count_applied_later();
   void count_applied(std::uint64_t sent);
@@ -103,7 +107,6 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::shared_ptr<StoreReads> store_reads_ = {};
   std::shared_ptr<const std::size_t> forwarded_bytes_ = {};
   std::shared_ptr<Expirer> expirer_ = {};
-  ProposedWrites proposed_writes_ = {};
   LargeAnswers large_answers_ = {};
   std::uint64_t expiries_ = 0;  ///< that reads needed
   std::uint64_t forwarded_writes_ = 0;

@@ -23,6 +23,11 @@ Error other_data_error(const std::string& sign) {
   return refusal(Errc::corrupt, cause + sign + "; replace this server");
 }
 
+/// A follower reads its store without a call of Raft, which would fail likewise.
+Error lacking_state_error(Repair repair) {
+  return refusal(Errc::corrupt, std::string{describe(repair)} + ". Ask another server");
+}
+
 std::size_t encoded_bytes(const std::vector<kv::Reply>& replies) {
   std::size_t bytes = 0;
   for (const kv::Reply& reply : replies)
@@ -61,9 +66,10 @@ void RaftReplica::retry_read(PendingReads reads, Error why) {
       });
 }
 
-/// `now`: by the clock of the leader.
+/// `now`: by the time of the leader.
 void RaftReplica::read_once_applied(LogIndex index, WallTime now, PendingReads reads) {
   const Status status = raft().status();
+  if (lacks_state(status.repair)) return fail_all(reads.batch, lacking_state_error(status.repair));
   const bool is_checked = !reads.term;  // otherwise the term of the log is checked below
   if (index <= status.applied_index && is_checked) return answer_from_store(std::move(reads), now);
   // The leader then tells this server of the commit at once, not with its next append. If the call
@@ -130,8 +136,8 @@ void RaftReplica::pass_on(Answers answers, PendingReads reads, WallTime now) {
   }
   if (reads.time && parts_.runtime->now() >= reads.deadline) {
     return fail_all(reads.batch, refusal(Errc::deadline,
-                                         "the time of the log stays behind the clock of the "
-                                         "leader; check whether that clock steps back"));
+                                         "the time of the log stays behind that of the cluster; "
+                                         "compare the clocks of the servers"));
   }
   reads.time = now;
   read_once_expired(std::move(reads));
@@ -164,11 +170,11 @@ void RaftReplica::read_on_leader(PendingReads reads) {
         if (self == nullptr) return fail_all(reads.batch, stopped_error());
         index = self->if_leader(std::move(index));
         if (!index) return self->retry_read(std::move(reads), std::move(index).error());
-        self->answer_from_store(std::move(reads), self->parts_.runtime->wall_clock());
+        self->answer_from_store(std::move(reads), self->raft().now());
       });
 }
 
-/// Only the clock of the leader tells which keys have expired. When this server no longer leads,
+/// Only the time of the leader tells which keys have expired. When this server no longer leads,
 /// Raft gets the index from the next leader.
 Result<LogIndex> RaftReplica::if_leader(Result<LogIndex> index) const {
   if (!leads()) return fail(not_leader());
@@ -199,7 +205,7 @@ void RaftReplica::on_forwarded_read(const SharedBytes& body, CallRespond respond
 // leader sends the replies along, so that the follower need not wait for that.
 void RaftReplica::answer_forwarded(LogIndex index, std::uint64_t restores, ForwardedRead read,
                                    CallRespond respond) {
-  const WallTime now = parts_.runtime->wall_clock();
+  const WallTime now = raft().now();
   const auto answer =
       std::make_shared<ForwardedAnswer>(ForwardedAnswer{.index = index, .now = now});
   if (index <= read.applied) return respond(encode(*answer));
@@ -228,6 +234,8 @@ void RaftReplica::answer_forwarded(LogIndex index, std::uint64_t restores, Forwa
 void RaftReplica::read_through_leader(PendingReads reads) {
   forwarded_reads_ += reads.batch.size();
   const Status status = raft().status();
+  if (lacks_state(status.repair))
+    return retry_read(std::move(reads), lacking_state_error(status.repair));
   const bool lacks_term = status.leader && status.last_log.term < status.term;
   reads.term = lacks_term ? std::optional{status.term} : std::nullopt;
   const SharedBytes request =

@@ -16,9 +16,8 @@
 namespace proa::server {
 
 /// How long a read or write looks for a leader that takes it. With the default time limits,
-/// followers miss a leader after at most 2 s. If the election has no winner, the next one begins
-/// at most 2 s later. Many clients give up after 5 s.
-constexpr Duration kLeaderWait = std::chrono::seconds{4};
+/// an election ends sooner. Clients must have their reply after 2.5 s.
+constexpr Duration kLeaderWait = std::chrono::seconds{2};
 
 /// For requests that wait until Raft runs.
 struct WaitingLimits {
@@ -76,8 +75,17 @@ class Replica {
   /// Each `done` runs once, on the loop, never inside this call. Writes of a client that are
   /// executed take effect in the order of the calls and, within a batch, in its order. Without a
   /// leader they wait for one. After an error, Error::outcome says whether the write may have been
-  /// executed.
+  /// executed. The caller limits the time.
   virtual void write(std::vector<Write> batch) = 0;
+  /// The open writes of this client that have not left this server soon end with
+  /// Outcome::not_executed.
+  virtual void withdraw(std::uint64_t /*client*/) {}
+  /// The refusal for a request that has waited for too long.
+  virtual Error cause_of_delay() const {
+    return refusal(Errc::deadline,
+                   "the cluster has not answered in time; it is overloaded, or disks or servers "
+                   "hang; proa status shows which servers are behind");
+  }
   /// Linearizable: each reply includes every write that any server acknowledged before the call.
   /// The reads of a batch take effect in its order; open batches may overtake each other.
   virtual void read(std::vector<Read> batch) = 0;

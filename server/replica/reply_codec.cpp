@@ -9,9 +9,13 @@
 
 namespace proa::server {
 
-Result<void> ReplyCodec::check(const SharedBytes& command) {
-  PROA_TRY([[maybe_unused]] const kv::Command known, kv::decode_command(command));
-  return {};
+Result<ResponseCodec::Admission> ReplyCodec::admit(const SharedBytes& command) {
+  const Result<kv::Command> known = kv::decode_command(command);
+  if (!known) return refused(Errc::unsupported_by_leader, known.error().detail);
+  if (memory_ == nullptr) return Admission{};
+  PROA_TRY(const auto share, memory_->take(*known, command.size()));
+  if (!share) return Admission{.response = kv::encode_reply(kv::Refusal{kOutOfMemory})};
+  return Admission{.ended = [memory = memory_, share = *share] { memory->give_back(share); }};
 }
 
 SharedBytes ReplyCodec::encode(const Applied& applied) {

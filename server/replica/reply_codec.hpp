@@ -1,6 +1,10 @@
 #pragma once
 
+#include <memory>
+#include <utility>
+
 #include "proa/port/response_codec.hpp"
+#include "server/replica/memory_budget.hpp"
 
 namespace proa::server {
 
@@ -9,9 +13,15 @@ namespace proa::server {
 /// error. Threads: the loop.
 class ReplyCodec final : public ResponseCodec {
  public:
-  Result<void> check(const SharedBytes& command) override;
+  /// `memory`: nullptr if there is no limit.
+  explicit ReplyCodec(std::shared_ptr<MemoryBudget> memory) : memory_(std::move(memory)) {}
+
+  Result<Admission> admit(const SharedBytes& command) override;
   SharedBytes encode(const Applied& applied) override;
   Result<Applied> decode(const SharedBytes& bytes) override;
+
+ private:
+  std::shared_ptr<MemoryBudget> memory_;
 };
 
 }  // namespace proa::server

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <deque>
 #include <map>
 
 #include "kv/store.hpp"
@@ -124,9 +125,11 @@ TEST_F(RedisCluster, ALeaderEndsWritesThatNoFollowerStoresAndServesReads) {
   const std::size_t first = leader();
   for (const std::size_t server : {follower(), other_follower()})
     cluster.runtime(server)->block_lane_until(Lane::log, cluster.scheduler().now() + 60s);
+  const Instant began = cluster.scheduler().now();
   EXPECT_THAT(ask(first, {"INCR", "k"}).value().text, ::testing::StartsWith("TIMEOUT"));
+  EXPECT_LT(cluster.scheduler().now() - began, 2500ms);
   ASSERT_TRUE(cluster.run_for(30s));
-  EXPECT_THAT(ask(first, {"INCR", "k"}).value().text, ::testing::StartsWith("CLUSTERDOWN not"));
+  EXPECT_THAT(ask(first, {"INCR", "k"}).value().text, ::testing::StartsWith("TRYAGAIN not"));
   EXPECT_EQ(ask(first, {"GET", "k"}), bulk("1"));
   ASSERT_TRUE(cluster.run_for(30s));
   EXPECT_EQ(ask(first, {"INCR", "k"}).value().text, "3");
@@ -159,17 +162,34 @@ TEST_F(RedisCluster, APipelineOfWritesTakesFewEntriesAlsoThroughAFollower) {
 // A follower has the reply to a write before it has applied the write.
 TEST_F(RedisCluster, AWriteAtAFollowerFindsTheMemoryThatTheOneBeforeHasFreed) {
   using Pipeline = std::vector<SimClient::Arguments>;
+  const std::string value(10'000, 'v');
   for (const Pipeline& freeing : {Pipeline{{"DEL", "large"}}, Pipeline{{"FLUSHALL"}},
                                   Pipeline{{"DEL", "k"}, {"DEL", "large"}}}) {
-    EXPECT_EQ(ask(follower(), {"SETRANGE", "large", "2000000", "x"})->text, "2000001");
+    EXPECT_EQ(ask(follower(), {"SETRANGE", "large", "1040000", "x"})->text, "1040001");
     ASSERT_TRUE(cluster.run_for(1s));
-    EXPECT_THAT(ask(follower(), {"SET", "k", "v"})->text, ::testing::StartsWith("OOM"));
+    EXPECT_THAT(ask(follower(), {"SET", "k", value})->text, ::testing::StartsWith("OOM"));
     client.ask_all(cluster.client_address(follower()), freeing, 20s,
                    [](const std::optional<ClientReply>& reply) { EXPECT_TRUE(reply); });
     while (client.busy() && cluster.step()) {
     }
-    EXPECT_EQ(ask(follower(), {"SET", "k", "v"}), kOk);
+    EXPECT_EQ(ask(follower(), {"SET", "k", value}), kOk);
+    EXPECT_EQ(ask(follower(), {"DEL", "k"})->text, "1");
   }
+}
+
+TEST_F(RedisCluster, ShortCommandsThroughAllServersAtOnceKeepTheMemoryLimit) {
+  std::deque<SimClient> workers;
+  int stored = 0;
+  for (std::size_t worker = 0; worker < 12; ++worker) {
+    const std::string name = "worker" + std::to_string(worker);
+    workers.emplace_back(cluster.scheduler(), cluster.streams(), name, worker)
+        .ask(cluster.client_address(worker % 3), {"SETRANGE", name, "300000", "x"}, 20s,
+             [&](const std::optional<ClientReply>& reply) {
+               if (!reply.value().text.starts_with("OOM")) ++stored;
+             });
+  }
+  ASSERT_TRUE(cluster.run_for(1s));
+  EXPECT_EQ(stored, 3);
 }
 
 TEST_F(RedisCluster, AFollowerThatLagsKeepsTheMemoryLimit) {
