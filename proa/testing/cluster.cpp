@@ -4,6 +4,7 @@
 #include <exception>
 #include <utility>
 
+#include "proa/testing/faults/fsm_disks.hpp"
 #include "proa/testing/replay/journal.hpp"
 #include "proa/testing/replay/readable.hpp"
 #include "proa/testing/replay/replay_options.hpp"
@@ -143,7 +144,14 @@ class Cluster::Inner {
              {.name = "cluster",
               .stop_after = playback.stop_after,
               .events_max = playback.events_max,
-              .check = [this] { return check_always(); }}) {}
+              .check = [this] { return check_always(); }}),
+        disks_(machinery(),
+               {.have_troubles = options_.preset == Preset::dying_disks ||
+                                 options_.preset == Preset::everything},
+               machinery().scheduler().random().apart("disks of state machines")) {
+    run_.nemesis().allow_stops(
+        [this](std::size_t server, const Error& why) { return disks_.is_refused(server, why); });
+  }
 
   std::optional<Finding> run() {
     run_.start(options_.preset != Preset::calm);
@@ -200,7 +208,7 @@ class Cluster::Inner {
 
   std::shared_ptr<Fsm> make_fsm(std::size_t server) {
     return std::make_shared<WatchedFsm>(
-        workload_.make_fsm(),
+        workload_.make_fsm_on(disks_.for_start(server)),
         WatchedFsm::Watch{
             .server = server,
             .commands = commands_,
@@ -252,6 +260,7 @@ class Cluster::Inner {
   WorkloadRequests requests_;
   Journal journal_{0};
   Run run_;
+  FsmDisks disks_;
 };
 
 Cluster::Cluster(Workload& workload, ClusterOptions options, std::uint64_t seed, Playback playback)

@@ -13,6 +13,7 @@
 #include "proa/port/fsm.hpp"
 #include "proa/testing/faults/preset.hpp"
 #include "proa/testing/sim/choices.hpp"
+#include "proa/testing/sim/fsm_disk.hpp"
 
 namespace proa::testing {
 
@@ -30,6 +31,12 @@ class Workload {
   /// Makes a state machine in its initial state. Called at each start of a process, and for
   /// comparisons. Several snapshots that say is_copy may exist at once.
   virtual std::shared_ptr<Fsm> make_fsm() = 0;
+  /// For a state machine with a storage of its own (Fsm::durable_index): makes one from what the
+  /// server's earlier processes have left on `disk`. Processes then call this one, and make_fsm
+  /// should call it with a new disk. A disk is sometimes lost, set back, or that of another server.
+  virtual std::shared_ptr<Fsm> make_fsm_on(const std::shared_ptr<FsmDisk>& /*disk*/) {
+    return make_fsm();
+  }
   /// The next command of any client. Draw random values only from `random`, or the seed cannot be
   /// replayed.
   virtual SharedBytes next_command(Choices& random) = 0;

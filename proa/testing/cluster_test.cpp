@@ -186,12 +186,10 @@ TEST(Cluster, FindsAStateThatDependsOnHowCommandsAreBundled) {
 }
 
 /// Writes the snapshot from the current state, not from a copy.
-template <int pieces>
 struct LiveSnapshot : Text {
   struct Reference : Snapshot {
     explicit Reference(const std::string& of) : text(of) {}
     Result<void> write_to(SnapshotSink& sink) override {
-      if (pieces == 1) return sink.write(view_of(text));
       PROA_TRY(sink.write(view_of(text).first(text.size() / 2)));
       return sink.write(view_of(text).subspan(text.size() / 2));
     }
@@ -202,33 +200,9 @@ struct LiveSnapshot : Text {
   }
 };
 
-TEST(Cluster, FindsASnapshotInPiecesThatIsNoCopy) {
-  EXPECT_NE(found_by<LiveSnapshot<2>>(Preset::calm, 20).find("a new state machine"),
-            std::string::npos);
-}
-
-// Commands wait until the first piece is written.
-TEST(Cluster, FindsNothingInASnapshotThatIsWrittenInOnePiece) {
-  EXPECT_EQ(found_by<LiveSnapshot<1>>(Preset::calm, 20), "");
-}
-
-/// Writes a short text as it is, and a copy of a long one in pieces.
-struct CopiesLongTexts : LiveSnapshot<1> {
-  struct Pieces : Copy {
-    using Copy::Copy;
-    Result<void> write_to(SnapshotSink& sink) override {
-      PROA_TRY(sink.write(view_of(text).first(16)));
-      return sink.write(view_of(text).subspan(16));
-    }
-  };
-  Result<std::unique_ptr<Snapshot>> snapshot() override {
-    if (text.size() < 30) return LiveSnapshot::snapshot();
-    return std::make_unique<Pieces>(text);
-  }
-};
-
-TEST(Cluster, JudgesEachSnapshotByItsOwnPieces) {
-  EXPECT_EQ(found_by<CopiesLongTexts>(Preset::calm, 10), "");
+// Commands wait until write_to has returned.
+TEST(Cluster, FindsNothingInASnapshotThatIsNoCopy) {
+  EXPECT_EQ(found_by<LiveSnapshot>(Preset::calm, 20), "");
 }
 
 struct KeepsMembers : Text {

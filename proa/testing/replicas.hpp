@@ -45,10 +45,6 @@ class Replicas {
   /// The last command or configuration in a snapshot that ends at `last`.
   LogIndex last_change_up_to(LogIndex last) const;
 
-  /// A state machine called SnapshotSink::write more than once for a snapshot.
-  void note_snapshot_in_pieces() { has_snapshots_in_pieces_ = true; }
-  bool has_snapshots_in_pieces() const { return has_snapshots_in_pieces_; }
-
   std::uint64_t compared() const { return compared_; }
   /// The state machine takes no snapshots, and the workload describes no states.
   bool nothing_to_compare() const { return nothing_to_compare_; }
@@ -84,7 +80,6 @@ class Replicas {
   LogIndex forgotten_up_to_ = {};
   std::uint64_t compared_ = 0;
   bool nothing_to_compare_ = false;
-  bool has_snapshots_in_pieces_ = false;
 };
 
 }  // namespace proa::testing

@@ -13,6 +13,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kBreakNoticedWithin = 2s;
+/// A removal waits this long for the promotion of a server that does not answer.
+constexpr Duration kChangeWaitMax = 45s;
 constexpr Duration kSlice = 100ms;
 constexpr int kElectionTimeoutsToSettle = 40;
 constexpr std::uint64_t kCommandsAfterFaults = 10;
@@ -84,8 +86,8 @@ bool Run::run_for(Duration duration) {
   return true;
 }
 
-bool Run::run_until(const std::function<bool()>& reached) {
-  const Duration until = elapsed() + settle_time();
+bool Run::run_until(const std::function<bool()>& reached, Duration extra) {
+  const Duration until = elapsed() + settle_time() + extra;
   while (!reached()) {
     if (elapsed() >= until || !run_for(kSlice)) return false;
   }
@@ -102,6 +104,7 @@ bool Run::run_fault_phase(const FaultPhase& phase) {
   if (!run_fault_slices(choices_, goes_on, [this] { return run_for(kSlice); })) return false;
   const std::uint64_t acknowledged = commands_.acknowledged_commands();
   if (elapsed() <= phase.at_most || acknowledged >= phase.commands_required) return true;
+  if (ends_for_lost_voter()) return false;
   cluster_.invariants().violated("liveness: only " + std::to_string(acknowledged) +
                                  " commands were acknowledged in " + proa::to_string(elapsed()) +
                                  " with faults" + describe_servers(cluster_));
@@ -145,7 +148,7 @@ bool Run::accepts_commands(const std::function<void()>& before_each_slice) {
 /// to the leader seems to last. In a real network the keepalive of TCP ends that wait.
 bool Run::answers_calls() {
   const auto are_answered = [this] { return open_calls() == 0; };
-  if (run_until(are_answered)) return true;
+  if (run_until(are_answered, kChangeWaitMax)) return true;
   if (!world_.cluster.config.forward_to_leader || clients_.open_attempts() > 0) return false;
   cluster_.streams().break_half_open();
   return run_for(kBreakNoticedWithin) && are_answered();
@@ -185,9 +188,17 @@ Duration Run::settle_time() const {
          world_.cluster.request_limit + world_.load.patience + 10s;
 }
 
+/// The documented limit: a forced recovery would be the only way on.
+bool Run::ends_for_lost_voter() {
+  if (!cluster_.invariants().needs_lost_voter()) return false;
+  cluster_.invariants().coverage().happened(Sometimes::election_needs_lost_voter);
+  cluster_.scheduler().stop_after(0);
+  return true;
+}
+
 /// Always returns false.
 bool Run::report_late(const std::string& what, const std::string& details) {
-  if (is_cut_short()) return false;
+  if (is_cut_short() || ends_for_lost_voter()) return false;
   cluster_.invariants().violated("liveness: " + what + " within " + proa::to_string(settle_time()) +
                                  " without faults" + details + describe_servers(cluster_));
   return false;

@@ -64,13 +64,14 @@ class Run {
  private:
   void server_crashed(std::size_t server);
   bool run_for(Duration duration);
-  bool run_until(const std::function<bool()>& reached);
+  bool run_until(const std::function<bool()>& reached, Duration extra = {});
   bool accepts_commands(const std::function<void()>& before_each_slice = {});
   bool answers_calls();
   bool settle();
   std::size_t open_calls() const;
   std::string describe_open_calls() const;
   Duration settle_time() const;
+  bool ends_for_lost_voter();
   bool report_late(const std::string& what, const std::string& details = {});
 
   World world_;

@@ -31,7 +31,6 @@ class TeeSink final : public SnapshotSink {
   explicit TeeSink(SnapshotSink& inner) : inner_(inner) {}
   Result<void> write(ByteView bytes) override {
     (void)copy_.write(bytes);  // cannot fail
-    ++writes_;
     Result<void> written = inner_.write(bytes);
     has_failed_ = has_failed_ || !written;
     return written;
@@ -46,14 +45,12 @@ class TeeSink final : public SnapshotSink {
   }
   const std::string& id() const override { return inner_.id(); }
   const std::string& text() const { return copy_.text(); }
-  std::size_t writes() const { return writes_; }
   /// A server then discards the snapshot, whatever write_to returns.
   bool has_failed() const { return has_failed_ || copy_.is_cancelled(); }
 
  private:
   SnapshotSink& inner_;
   MemorySink copy_;
-  std::size_t writes_ = 0;
   bool has_failed_ = false;
 };
 
@@ -73,13 +70,6 @@ class WatchedSource final : public ByteSource {
   bool has_failed_ = false;
 };
 
-bool is_written_in_pieces(Fsm& fsm) {
-  const auto snapshot = fsm.snapshot();
-  MemorySink sink;
-  TeeSink tee{sink};
-  return snapshot && *snapshot != nullptr && (*snapshot)->write_to(tee) && tee.writes() > 1;
-}
-
 }  // namespace
 
 SharedBytes extensions_of(AttemptId attempt) {
@@ -90,36 +80,43 @@ SharedBytes extensions_of(AttemptId attempt) {
 class WatchedFsm::WatchedSnapshot final : public Fsm::Snapshot {
  public:
   WatchedSnapshot(std::unique_ptr<Snapshot> inner, Replicas& replicas, std::size_t server,
-                  LogIndex after, bool has_pieces, std::shared_ptr<int> view)
+                  LogIndex after, std::shared_ptr<int> view)
       : inner_(std::move(inner)),
         replicas_(replicas),
         server_(server),
         after_(after),
-        has_pieces_(has_pieces),
         view_(std::move(view)) {}
 
   Result<void> write_to(SnapshotSink& sink) override {
     TeeSink tee{sink};
     PROA_TRY(inner_->write_to(tee));
-    if (tee.writes() > 1) replicas_.note_snapshot_in_pieces();
     if (!tee.has_failed()) replicas_.compare_snapshot(server_, after_, view_of(tee.text()));
     return {};
   }
-  /// On a real server, commands are applied between the pieces. Here write_to runs at one moment,
-  /// so they are applied before it.
-  bool is_copy() const override { return inner_->is_copy() || has_pieces_; }
+  bool is_copy() const override { return inner_->is_copy(); }
 
  private:
   std::unique_ptr<Snapshot> inner_;
   Replicas& replicas_;
   std::size_t server_;
   LogIndex after_;
-  bool has_pieces_;
   std::shared_ptr<int> view_;  ///< see views_
 };
 
+WatchedFsm::WatchedFsm(std::shared_ptr<Fsm> inner, Watch watch)
+    : inner_(std::move(inner)), watch_(std::move(watch)), stored_(inner_->durable_index()) {
+  if (stored_ == LogIndex{}) return;
+  last_ = watch_.commands.last_command_up_to(stored_);
+  changed_ = watch_.replicas.last_change_up_to(stored_);
+  compare("started from its disk at the durable index " + to_string(stored_));
+}
+
 std::string WatchedFsm::history() const {
   const std::string how = watch_.keeps_batches ? " in whole batches" : "";
+  if (stored_ != LogIndex{}) {
+    return "started from its disk at the durable index " + to_string(stored_) +
+           " and applied the commands since" + how;
+  }
   if (restored_ == LogIndex{}) return "applied every command" + how;
   return "restored a snapshot up to " + to_string(restored_) + " and applied the commands since" +
          how;
@@ -176,8 +173,6 @@ void WatchedFsm::configuration_committed(LogIndex index, const Configuration& co
 
 Result<std::unique_ptr<Fsm::Snapshot>> WatchedFsm::snapshot() {
   compare(history());
-  const bool has_pieces =
-      watch_.replicas.has_snapshots_in_pieces() && is_written_in_pieces(*inner_);
   PROA_TRY(std::unique_ptr<Snapshot> inner, inner_->snapshot());
   if (inner == nullptr) {
     watch_.violated("snapshots: Fsm::snapshot returned a null pointer");
@@ -185,7 +180,7 @@ Result<std::unique_ptr<Fsm::Snapshot>> WatchedFsm::snapshot() {
   }
   std::shared_ptr<int> view = inner->is_copy() ? nullptr : views_;
   return std::make_unique<WatchedSnapshot>(std::move(inner), watch_.replicas, watch_.server,
-                                           changed_, has_pieces, std::move(view));
+                                           changed_, std::move(view));
 }
 
 Result<void> WatchedFsm::restore(ByteSource& source, LogIndex last) {
@@ -200,6 +195,7 @@ Result<void> WatchedFsm::restore(ByteSource& source, LogIndex last) {
     return done;
   }
   ++restores_;
+  stored_ = {};
   last_ = watch_.commands.last_command_up_to(last);
   restored_ = last_;
   changed_ = watch_.replicas.last_change_up_to(last);

@@ -24,8 +24,7 @@ class WatchedFsm final : public Fsm {
     bool keeps_batches = false;    ///< a batch is not cut at the checkpoints
     bool holds_snapshots = false;  ///< also during calls of apply; see beside_snapshot
   };
-  WatchedFsm(std::shared_ptr<Fsm> inner, Watch watch)
-      : inner_(std::move(inner)), watch_(std::move(watch)), last_(inner_->durable_index()) {}
+  WatchedFsm(std::shared_ptr<Fsm> inner, Watch watch);
 
   void apply(std::span<const Committed> batch, Responses& responses) override;
   Result<std::unique_ptr<Snapshot>> snapshot() override;
@@ -34,6 +33,10 @@ class WatchedFsm final : public Fsm {
   Result<void> restore(ByteSource& source, LogIndex last) override;
   void configuration_committed(LogIndex index, const Configuration& configuration) override;
   LogIndex durable_index() const override { return inner_->durable_index(); }
+  Result<std::uint64_t> claim_storage(std::uint64_t owner) override {
+    return inner_->claim_storage(owner);
+  }
+  DigestTask digest() override { return inner_->digest(); }
 
   const Fsm& inner() const { return *inner_; }
   LogIndex last_command() const { return last_; }
@@ -53,9 +56,10 @@ class WatchedFsm final : public Fsm {
 
   std::shared_ptr<Fsm> inner_;
   Watch watch_;
-  LogIndex last_;             ///< the last command applied
-  LogIndex changed_ = last_;  ///< the last command or configuration
-  LogIndex restored_ = {};    ///< last index of the restored snapshot
+  LogIndex last_ = {};      ///< the last command applied
+  LogIndex changed_ = {};   ///< the last command or configuration
+  LogIndex restored_ = {};  ///< last index of the restored snapshot
+  LogIndex stored_ = {};    ///< Fsm::durable_index at the start, until a restore
   std::uint64_t restores_ = 0;
   /// Shared by the snapshots that are no copies. A state machine may allow one at a time.
   std::shared_ptr<int> views_ = std::make_shared<int>();

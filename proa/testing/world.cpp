@@ -146,6 +146,14 @@ OperatorOptions draw_orders(Choices& random) {
   return orders;
 }
 
+/// In a third of the seeds with exact clocks.
+void draw_one_wrong_clock(Choices random, World& world) {
+  random.begin("one wrong clock");
+  if (!random.percent(33) || !world.cluster.clocks.empty()) return;
+  world.faults.clocks.only_first_is_wrong = true;
+  world.faults.clocks.weights[static_cast<std::size_t>(ClockTrouble::wall_step)] = 1;
+}
+
 /// Whether the preset includes this move.
 bool belongs_to(Preset preset, Move move) {
   switch (move) {
@@ -202,9 +210,17 @@ World draw_world(Choices& random) {
   Choices clocks = random.apart("clocks");
   world.cluster.clocks = draw_clocks(clocks, kMachinesMax);
   world.cluster.snapshots_named_by_time = !world.cluster.clocks.empty();
+  draw_one_wrong_clock(random.apart("one wrong clock"), world);
+  Choices digests = random.apart("digests");
+  digests.begin("digests");
+  world.cluster.config.digest_interval = one_of<3, Duration>(
+      digests, {world.cluster.config.digest_interval, Duration{5s}, Duration{1s}});
   Choices apart = random.apart("disk faults");
   world.nemesis.disks = draw_disk_faults(apart);
-  world.cluster.disk.keeps_older = needs_old_content(world.nemesis.disks);
+  Choices damage = random.apart("damage");
+  world.nemesis.damage = draw_damage(damage);
+  world.nemesis.damage.loses_open_logs = true;
+  world.cluster.disk.keeps_older = needs_old_content(world.nemesis.damage);
   world.cluster.disk.reserves = random.apart("disk space").percent(75);
   return world;
 }
@@ -222,6 +238,7 @@ void restrict_to(Preset preset, World& world) {
   if (!has_bad_disks) {
     world.cluster.disk = {.sync_max = world.cluster.disk.sync_max};
     world.nemesis.disks = {};
+    world.nemesis.damage = {};
   }
   if (preset != Preset::everything) world.orders.works = false;
   restrict_to(preset, world.faults);

@@ -1,12 +1,14 @@
 #include "tests/sim/campaign.hpp"
 
-#include <map>
 #include <utility>
 
+#include "proa/testing/faults/fsm_disks.hpp"
 #include "proa/testing/run.hpp"
 #include "tests/sim/oracle_requests.hpp"
 #include "tests/sim/reloader.hpp"
 #include "tests/sim/restarter.hpp"
+#include "tests/sim/state_faults.hpp"
+#include "tests/sim/upgrader.hpp"
 
 namespace proa::sim {
 namespace {
@@ -18,7 +20,7 @@ class Campaign {
       : options_(options),
         plan_(options.plan ? *options.plan : draw_plan(options.seed, options.deck)),
         oracle_([this](std::string what) { cluster().invariants().violated(std::move(what)); }),
-        requests_(oracle_, plan_.command_bytes_max),
+        requests_(oracle_, plan_.command_bytes_max, plan_.upgrades),
         run_(with_fsm(static_cast<const testing::World&>(plan_)), requests_, oracle_,
              {.name = "campaign",
               .extra_stream = "restorer",
@@ -27,14 +29,23 @@ class Campaign {
         restorer_(cluster(), oracle_, run_.nemesis(), plan_.restores, run_.extra_choices()),
         reloader_(cluster(), plan_.cluster.config, apart("reloader")),
         restarter_(
-            cluster(), run_.clients(),
-            [this] { return plan_.restores.are_interrupted || restorer_.open_futures() == 0; },
-            apart("restarter")),
+            cluster(), run_.clients(), [this] { return may_restart(); }, apart("restarter")),
+        upgrader_(
+            cluster(), [this] { return may_restart(); }, apart("upgrader")),
+        state_faults_(cluster(), plan_.wrong_state, apart("state faults")),
+        fsm_disks_(cluster(), {.are_swapped = !plan_.restores.are_interrupted},
+                   apart("disks of state machines")),
         fsm_choices_(apart("state machines")) {
     if (plan_.restores.are_interrupted) cluster().invariants().allow_lost_restores();
     run_.add(restorer_);
     if (plan_.reloads) run_.add(reloader_);
     if (plan_.restarts) run_.add(restarter_);
+    if (plan_.upgrades) run_.add(upgrader_);
+    if (plan_.has_digests) run_.add(state_faults_);
+    run_.nemesis().allow_stops([this](std::size_t server, const Error& why) {
+      return fsm_disks_.is_refused(server, why) ||
+             (plan_.upgrades && upgrader_.upgrade_if_too_old(server, why));
+    });
     cluster().on_restore([this](std::size_t server, LogIndex last) {
       const bool is_in_time = plan_.restores.are_interrupted || restarter_.open_futures() == 0;
       const bool may = is_in_time && restorer_.may_take_effect(server, last);
@@ -65,11 +76,20 @@ class Campaign {
       auto fsm = std::make_shared<AppendFsm>(oracle_, plan_.ballast_bytes, storage_of(server));
       fsm->fail_if([this, server](AppendFsm::Step step) { return fails(server, step); });
       if (plan_.cluster.late_checks) fsm->detect_damage();
+      if (plan_.has_copies) fsm->say_is_copy();
+      if (plan_.upgrades) fsm->set_level(upgrader_.level_of(server));
+      if (plan_.has_digests) fsm->use_digests(server + 1);
       return fsm;
+    };
+    world.cluster.adjust_config = [this](std::size_t server, Config& config) {
+      config.level = upgrader_.level_of(server);
     };
     return world;
   }
   testing::Choices apart(const char* name) { return cluster().scheduler().random().apart(name); }
+  bool may_restart() const {
+    return plan_.restores.are_interrupted || restorer_.open_futures() == 0;
+  }
   /// A server survives a failed restore only while it runs and has a snapshot of its own.
   bool fails(std::size_t server, AppendFsm::Step step) {
     const bool restores = step == AppendFsm::Step::restore;
@@ -83,10 +103,10 @@ class Campaign {
     ++fsm_failures_;
     return true;
   }
-  AppendFsm::Storage* storage_of(std::size_t server) {
-    if (plan_.calls_per_sync == 0) return nullptr;
-    const AppendFsm::Storage empty{.calls_per_sync = plan_.calls_per_sync};
-    return &storages_.try_emplace({server, cluster().disk_number(server)}, empty).first->second;
+  std::optional<AppendFsm::Storage> storage_of(std::size_t server) {
+    if (plan_.calls_per_sync == 0) return std::nullopt;
+    return AppendFsm::Storage{.disk = fsm_disks_.for_start(server),
+                              .calls_per_sync = plan_.calls_per_sync};
   }
 
   /// A cluster that needs each of its voters makes no progress most of the time if one of them is
@@ -158,6 +178,7 @@ class Campaign {
             .refused_as_busy = run_.clients().writes_refused_as_busy(),
             .faults = run_.faults().counters(),
             .disks = run_.nemesis().disk_faults(),
+            .damage = run_.nemesis().damage(),
             .coverage = cluster().invariants().coverage().counts()};
   }
 
@@ -165,11 +186,13 @@ class Campaign {
   Plan plan_;
   Oracle oracle_;
   OracleRequests requests_;
-  std::map<std::pair<std::size_t, std::uint64_t>, AppendFsm::Storage> storages_;  ///< by disk
   testing::Run run_;
   Restorer restorer_;
   Reloader reloader_;
   Restarter restarter_;
+  Upgrader upgrader_;
+  StateFaults state_faults_;
+  testing::FsmDisks fsm_disks_;
   testing::Choices fsm_choices_;
   std::uint64_t fsm_failures_ = 0;
 };

@@ -20,8 +20,12 @@ struct Plan : testing::World {
   /// Of state machines with a storage of their own (AppendFsm::Storage); 0: they have none.
   std::uint64_t calls_per_sync = 0;
   FsmTrouble fsm_trouble = FsmTrouble::none;
-  bool reloads = false;   ///< a Reloader works
-  bool restarts = false;  ///< a Restarter works
+  bool has_copies = false;                      ///< snapshots say Fsm::Snapshot::is_copy
+  bool reloads = false;                         ///< a Reloader works
+  bool restarts = false;                        ///< a Restarter works
+  bool upgrades = false;                        ///< an Upgrader works, and commands need levels
+  bool has_digests = false;                     ///< the state machines have, and StateFaults work
+  std::optional<std::size_t> wrong_state = {};  ///< the server whose state goes wrong
   Duration at_least = std::chrono::seconds{80};
   std::uint64_t writes_at_least = 500;  ///< if at_most allows it; a fiftieth is required
   Duration quiet_at_most =
@@ -68,6 +72,7 @@ struct SeedReport {
   std::uint64_t refused_as_busy = 0;  ///< writes, by a full inbox or in a restore
   testing::FaultCounters faults = {};
   testing::DiskFaultCounters disks = {};
+  testing::DamageCounters damage = {};
   testing::CoverageCounts coverage = {};
 };
 

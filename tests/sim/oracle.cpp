@@ -8,6 +8,8 @@ namespace proa::sim {
 namespace {
 
 constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
+constexpr const char* kStateFile = "state";
+constexpr const char* kOwnerFile = "owner";
 constexpr std::byte kBallast{0xB5};
 constexpr std::uint64_t kStatesApart = 4000;  // more than the writes during a restore
 constexpr std::uint64_t kRestoredChain = 0xD6E8FEB86659FD93U;
@@ -39,6 +41,10 @@ AttemptId attempt_of(ByteView command) {
     std::memcpy(&attempt.value, command.data(), sizeof attempt.value);
   }
   return attempt;
+}
+
+std::uint64_t level_of(AttemptId attempt) {
+  return attempt.value % 8 != 0 ? 1 : 2 + attempt.value / 8 % (kLevelMax - 1);
 }
 
 Oracle::Oracle(std::function<void(std::string)> violated)
@@ -86,6 +92,16 @@ void Oracle::restored(LogIndex last, const Appended& state) {
     return;
   violated_("replicas differ: a snapshot up to " + to_string(last) +
             " holds another state than the servers had there");
+}
+
+void Oracle::check_level(std::uint64_t needs, std::uint64_t has) const {
+  if (needs <= has) return;
+  violated_("a level of all members: a state machine of level " + std::to_string(has) +
+            " gets a command or a snapshot of level " + std::to_string(needs));
+}
+
+void Oracle::uses_foreign_storage() const {
+  violated_("a foreign storage is refused: a server uses the state machine of another one");
 }
 
 Appended Oracle::new_restore() {
@@ -154,21 +170,65 @@ void Oracle::check_follows(const Steps::value_type& earlier, const Steps::value_
             ", which was sent after that restore was stored");
 }
 
-AppendFsm::AppendFsm(Oracle& oracle, std::size_t ballast_bytes, Storage* storage)
-    : oracle_(oracle), ballast_bytes_(ballast_bytes), storage_(storage) {
-  if (storage == nullptr) return;
-  state_ = storage->state;
-  last_applied_ = storage->last_applied;
+struct AppendFsm::Stored {
+  std::uint64_t count = 0;
+  std::uint64_t chain = 0;
+  std::uint64_t last_applied = 0;
+  std::uint64_t level_needed = 0;
+  std::uint64_t wrong_on = 0;  ///< the name of a server; 0: none
+};
+
+AppendFsm::Stored AppendFsm::stored() const {
+  return {.count = state_.count,
+          .chain = state_.chain,
+          .last_applied = last_applied_.value,
+          .level_needed = level_needed_,
+          .wrong_on = is_wrong_ ? name_ : 0};
+}
+
+void AppendFsm::load(const Stored& stored) {
+  state_ = {.count = stored.count, .chain = stored.chain};
+  last_applied_ = {stored.last_applied};
+  level_needed_ = stored.level_needed;
+  is_wrong_ = name_ != 0 && stored.wrong_on == name_;
+}
+
+AppendFsm::AppendFsm(Oracle& oracle, std::size_t ballast_bytes, std::optional<Storage> storage)
+    : oracle_(oracle), ballast_bytes_(ballast_bytes), storage_(std::move(storage)) {
+  const auto file = storage_ ? storage_->disk->read(kStateFile) : std::nullopt;
+  if (!file) return;
+  Stored stored;
+  std::memcpy(&stored, file->data(), sizeof stored);
+  std::memcpy(&durable_.value, file->data() + sizeof stored, sizeof durable_.value);
+  load(stored);
+}
+
+Result<std::uint64_t> AppendFsm::claim_storage(std::uint64_t owner) {
+  if (!storage_) return owner;
+  if (!storage_->disk->read(kOwnerFile)) storage_->disk->write(kOwnerFile, std::to_string(owner));
+  storage_->disk->sync();
+  const std::uint64_t stored = std::stoull(*storage_->disk->read(kOwnerFile));
+  is_foreign_ = stored != owner;
+  return stored;
 }
 
 void AppendFsm::changed(LogIndex index) {
-  if (storage_ != nullptr && ++calls_ % storage_->calls_per_sync == 0) sync(index);
+  if (is_foreign_) oracle_.uses_foreign_storage();
+  if (storage_ && ++calls_ % storage_->calls_per_sync == 0) sync(index);
 }
 
 void AppendFsm::sync(LogIndex index) {
-  storage_->state = state_;
-  storage_->last_applied = last_applied_;
-  storage_->durable = index;
+  const Stored state = stored();
+  durable_ = index;
+  std::string file{proa::text_of(std::as_bytes(std::span{&state, 1}))};
+  file += proa::text_of(std::as_bytes(std::span{&durable_.value, 1}));
+  storage_->disk->write(kStateFile, std::move(file));
+  storage_->disk->sync();
+}
+
+Fsm::DigestTask AppendFsm::digest() {
+  if (name_ == 0) return {};
+  return [value = state_.chain + (is_wrong_ ? 1 : 0)]() -> Result<std::uint64_t> { return value; };
 }
 
 void AppendFsm::apply(std::span<const Committed> batch, Responses& responses) {
@@ -179,24 +239,21 @@ void AppendFsm::apply(std::span<const Committed> batch, Responses& responses) {
     ++state_.count;
     state_.chain = (state_.chain ^ attempt.value) * 0x9E3779B97F4A7C15U + entry.index.value;
     last_applied_ = entry.index;
+    if (level_ != 0) level_needed_ = std::max(level_needed_, level_of(attempt));
+    if (level_ != 0) oracle_.check_level(level_of(attempt), level_);
     oracle_.applied(attempt, entry.index, before, state_);
     if (responses.wanted(position)) responses.set(position, state_);
   }
   changed(last_applied_);
 }
 
-struct AppendFsm::Stored {
-  std::uint64_t count = 0;
-  std::uint64_t chain = 0;
-  std::uint64_t last_applied = 0;
-};
-
 /// Writes the state, then the filler.
 class AppendFsm::Written final : public Fsm::Snapshot {
  public:
-  Written(const Stored& stored, std::size_t ballast_bytes, bool fails)
-      : stored_(stored), ballast_bytes_(ballast_bytes), fails_(fails) {}
+  Written(const Stored& stored, std::size_t ballast_bytes, bool fails, bool is_copy)
+      : stored_(stored), ballast_bytes_(ballast_bytes), fails_(fails), is_copy_(is_copy) {}
 
+  bool is_copy() const override { return is_copy_; }
   Result<void> write_to(SnapshotSink& sink) override {
     PROA_TRY(sink.write(std::as_bytes(std::span{&stored_, 1})));
     if (fails_) return fail(Errc::io_error, "the state machine cannot write its state");
@@ -213,6 +270,7 @@ class AppendFsm::Written final : public Fsm::Snapshot {
   Stored stored_;
   std::size_t ballast_bytes_;
   bool fails_;
+  bool is_copy_;
 };
 
 std::vector<std::byte> AppendFsm::snapshot_of(const Appended& state, std::size_t ballast_bytes) {
@@ -224,9 +282,7 @@ std::vector<std::byte> AppendFsm::snapshot_of(const Appended& state, std::size_t
 
 Result<std::unique_ptr<Fsm::Snapshot>> AppendFsm::snapshot() {
   if (fails_(Step::snapshot)) return fail(Errc::io_error, "the state machine has no snapshot now");
-  const Stored stored{
-      .count = state_.count, .chain = state_.chain, .last_applied = last_applied_.value};
-  return std::make_unique<Written>(stored, ballast_bytes_, fails_(Step::write));
+  return std::make_unique<Written>(stored(), ballast_bytes_, fails_(Step::write), says_is_copy_);
 }
 
 Result<void> AppendFsm::restore(ByteSource& source) {
@@ -244,15 +300,15 @@ Result<void> AppendFsm::restore(ByteSource& source) {
     if (!detects_damage_) state_ = {};
     return fail(Errc::corrupt, "the state machine refuses the snapshot");
   }
-  state_ = {.count = stored.count, .chain = stored.chain};
-  last_applied_ = {stored.last_applied};
+  load(stored);
+  oracle_.check_level(level_needed_, level_);
   oracle_.restored(last_applied_, state_);
   return {};
 }
 
 Result<void> AppendFsm::restore(ByteSource& source, LogIndex last) {
   PROA_TRY(restore(source));
-  if (storage_ != nullptr) sync(last);
+  if (storage_) sync(last);
   return {};
 }
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_set>
@@ -10,6 +11,7 @@
 
 #include "proa/port/fsm.hpp"
 #include "proa/testing/check/command_checker.hpp"
+#include "proa/testing/sim/fsm_disk.hpp"
 
 namespace proa::sim {
 
@@ -17,6 +19,10 @@ using testing::AttemptId;
 
 SharedBytes command_of(AttemptId attempt, std::size_t bytes);
 AttemptId attempt_of(ByteView command);
+
+inline constexpr std::uint64_t kLevelMax = 3;
+/// The level that its command needs, in a run with levels. One in eight needs more than 1.
+std::uint64_t level_of(AttemptId attempt);
 
 /// What a state machine answers: how many commands it has applied, and a hash over all of them.
 struct Appended {
@@ -38,6 +44,10 @@ class Oracle : public testing::CommandChecker {
   /// A state machine has restored a snapshot, whose last command is at `last`.
   void restored(LogIndex last, const Appended& state);
   void has_read(std::uint64_t known_before, const Appended& state);
+
+  /// A state machine of level `has` gets a command or a snapshot of level `needs`.
+  void check_level(std::uint64_t needs, std::uint64_t has) const;
+  void uses_foreign_storage() const;
 
   /// The state for a restore by a user. It counts more commands than any state before, so counts
   /// never decrease.
@@ -82,27 +92,35 @@ class AppendFsm final : public Fsm {
  public:
   /// A storage of the state machine's own, which survives its process.
   struct Storage {
-    std::uint64_t calls_per_sync = 1;  ///< of apply and configuration_committed
-    Appended state = {};
-    LogIndex last_applied = {};
-    LogIndex durable = {};
+    std::shared_ptr<testing::FsmDisk> disk;
+    std::uint64_t calls_per_sync;  ///< of apply and configuration_committed
   };
-  /// `storage` is nullptr, or outlives the state machine.
-  AppendFsm(Oracle& oracle, std::size_t ballast_bytes, Storage* storage = nullptr);
+  AppendFsm(Oracle& oracle, std::size_t ballast_bytes, std::optional<Storage> storage = {});
 
   /// `restore`: of a leader's snapshot. It leaves a wrong state, and the next restore succeeds.
   enum class Step : std::uint8_t { snapshot, write, restore };
   void fail_if(std::function<bool(Step)> fails) { fails_ = std::move(fails); }
   /// A failed restore then leaves the state as it is.
   void detect_damage() { detects_damage_ = true; }
+  void say_is_copy() { says_is_copy_ = true; }  ///< its snapshots are copies in any case
+  /// Its commands then need levels, and it can do those up to this one.
+  void set_level(std::uint64_t level) { level_ = level; }
+  /// It then has digests. `name` is not 0, and differs from server to server.
+  void use_digests(std::uint64_t name) { name_ = name; }
+  /// Changes a part of the state that only digests and snapshots show. Other servers do not restore
+  /// that part, so it stays on a minority.
+  void go_wrong() { is_wrong_ = true; }
+  bool is_wrong() const { return is_wrong_; }
 
   void apply(std::span<const Committed> batch, Responses& responses) override;
   Result<std::unique_ptr<Snapshot>> snapshot() override;
   Result<void> restore(ByteSource& source) override;
   Result<void> restore(ByteSource& source, LogIndex last) override;
   void configuration_committed(LogIndex index, const Configuration&) override { changed(index); }
-  LogIndex durable_index() const override { return storage_ ? storage_->durable : LogIndex{}; }
+  LogIndex durable_index() const override { return durable_; }
   bool restore_detects_damage() const override { return detects_damage_; }
+  Result<std::uint64_t> claim_storage(std::uint64_t owner) override;
+  DigestTask digest() override;
 
   /// The content of a snapshot of this state.
   static std::vector<std::byte> snapshot_of(const Appended& state, std::size_t ballast_bytes);
@@ -114,14 +132,23 @@ class AppendFsm final : public Fsm {
   struct Stored;
   class Written;
 
+  Stored stored() const;
+  void load(const Stored& stored);
   void changed(LogIndex index);
   void sync(LogIndex index);
 
   Oracle& oracle_;
   std::size_t ballast_bytes_;
-  Storage* storage_;
+  std::optional<Storage> storage_;
+  LogIndex durable_ = {};
+  std::uint64_t level_ = 0;         ///< 0: commands have no levels
+  std::uint64_t level_needed_ = 0;  ///< by the commands in the state
+  std::uint64_t name_ = 0;
+  bool is_wrong_ = false;
   std::function<bool(Step)> fails_ = [](Step) { return false; };
   bool detects_damage_ = false;
+  bool says_is_copy_ = false;
+  bool is_foreign_ = false;  ///< its storage has another owner
   bool has_failed_to_restore_ = false;
   std::uint64_t calls_ = 0;
   Appended state_ = {};

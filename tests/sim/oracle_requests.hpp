@@ -8,12 +8,13 @@ namespace proa::sim {
 /// Sends commands to an AppendFsm; the oracle checks the results. Threads: one.
 class OracleRequests final : public testing::Requests {
  public:
-  OracleRequests(Oracle& oracle, std::size_t command_bytes_max)
-      : oracle_(oracle), command_bytes_max_(command_bytes_max) {}
+  OracleRequests(Oracle& oracle, std::size_t command_bytes_max, bool has_levels = false)
+      : oracle_(oracle), command_bytes_max_(command_bytes_max), has_levels_(has_levels) {}
 
   AttemptId new_attempt() override { return oracle_.new_attempt(); }
   CommandWithExtensions command(AttemptId attempt, testing::Choices& random) override {
-    return {.command = command_of(attempt, random.below(command_bytes_max_ + 1))};
+    return {.command = command_of(attempt, random.below(command_bytes_max_ + 1)),
+            .level = has_levels_ ? level_of(attempt) : 1};
   }
   void acknowledged(AttemptId attempt, const Applied& applied) override {
     const auto* answer = std::any_cast<Appended>(&applied.response);
@@ -34,6 +35,7 @@ class OracleRequests final : public testing::Requests {
  private:
   Oracle& oracle_;
   std::size_t command_bytes_max_;
+  bool has_levels_;
 };
 
 }  // namespace proa::sim

@@ -59,6 +59,7 @@ void draw_use(Choices random, Plan& plan) {
     plan.cluster.network.delay_max = 8ms;
   }
   plan.cluster.config.apply_before_sync = random.percent(50);
+  plan.has_copies = random.percent(50);
 }
 
 /// One seed of ten. A forced recovery would have to choose between the states.
@@ -69,6 +70,20 @@ void draw_interrupted_restores(Choices random, Plan& plan) {
   plan.restores.are_interrupted = true;
   plan.restores.pause_max =
       one_of<3, Duration>(random, {Duration{1s}, Duration{3s}, Duration{10s}});
+  plan.nemesis.weights[static_cast<std::size_t>(testing::Move::recover)] = 0;
+}
+
+/// After a forced recovery a wrong state could be that of the majority.
+void draw_agreement(Choices random, Plan& plan) {
+  random.begin("agreement");
+  plan.upgrades = random.percent(30);
+  plan.has_digests = random.percent(60);
+  const bool goes_wrong = random.percent(50);
+  const std::size_t server = random.below(3);
+  const bool is_regular = plan.cluster.config.digest_interval < plan.at_least;
+  if (!plan.has_digests || !goes_wrong || !is_regular || plan.restores.are_interrupted) return;
+  plan.wrong_state = server;
+  plan.cluster.snapshots_are_equal = false;
   plan.nemesis.weights[static_cast<std::size_t>(testing::Move::recover)] = 0;
 }
 
@@ -83,6 +98,7 @@ Plan draw_plan(std::uint64_t seed, testing::TapeDeck* deck) {
   draw_state_machine(random.apart("state machine"), plan);
   draw_use(random.apart("use"), plan);
   draw_interrupted_restores(random.apart("interrupted restores"), plan);
+  draw_agreement(random.apart("agreement"), plan);
   plan.cluster.config.command_bytes_max = kCommandBytesMax;
   return plan;
 }

@@ -140,12 +140,12 @@ void Tally::add(const SeedReport& report) {
   shown("stopped by a failed read", report.disks.stopped_by_read);
   shown("stopped by a full disk", report.disks.stopped_by_full_disk);
   shown("starts refused", report.disks.starts_refused);
-  shown("corruption found at a start", report.disks.rot_found_at_start);
-  shown("corruption found while running", report.disks.rot_found_running);
-  shown("corruption repaired from a copy", report.disks.rot_mended_at_start);
-  shown("corruption overwritten", report.disks.rot_overwritten);
-  shown("machines replaced for corruption", report.disks.machines_replaced);
-  shown("disks restored after corruption", report.disks.disks_restored);
+  for (std::size_t damage = 1; damage < testing::kDamages; ++damage)
+    shown(name_of(static_cast<testing::Damage>(damage)), report.damage.made[damage]);
+  shown("damage while a server was down", report.damage.while_down);
+  shown("damage during a repair", report.damage.during_repair);
+  shown("starts with a damaged log", report.checks.logs_damaged);
+  shown("losses repaired", report.checks.losses_repaired);
 }
 
 void Tally::print(std::FILE* out, Duration wall) const {

@@ -48,6 +48,10 @@ class CheckedFsm final : public Fsm {
   }
   LogIndex durable_index() const override { return inner_->durable_index(); }
   bool restore_detects_damage() const override { return inner_->restore_detects_damage(); }
+  Result<std::uint64_t> claim_storage(std::uint64_t owner) override {
+    return inner_->claim_storage(owner);
+  }
+  DigestTask digest() override { return inner_->digest(); }
   Fsm& inner() { return *inner_; }
 
  private:

@@ -89,6 +89,12 @@ Result<OpenSnapshot> CheckedSnapshotStore::open_with_late_check(const std::strin
   return snapshot;
 }
 
+Result<void> CheckedSnapshotStore::set_aside(const std::string& id) {
+  if (!invariants_->shadow(server_).corrupted)
+    invariants_->violated("durability: snapshot " + id + " is set aside, and has no damage");
+  return inner_->set_aside(id);
+}
+
 Result<void> CheckedSnapshotStore::remove(const std::string& id) {
   invariants_->snapshot_removal_begins(server_);
   PROA_TRY(inner_->remove(id));

@@ -35,6 +35,8 @@ class CheckedSnapshotStore final : public SnapshotStore {
   Result<OpenSnapshot> open(const std::string& id) const override;
   Result<OpenSnapshot> open_with_late_check(const std::string& id) const override;
   Result<void> remove(const std::string& id) override;
+  Result<void> set_aside(const std::string& id) override;
+  Result<std::vector<std::string>> unlisted() const override { return inner_->unlisted(); }
 
  private:
   std::shared_ptr<SnapshotStore> inner_;

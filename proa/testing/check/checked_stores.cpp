@@ -56,7 +56,8 @@ Result<LogSummary> CheckedLogStore::open() {
   PROA_TRY(LogSummary summary, inner_->open());
   PROA_TRY(const ShadowLog end,
            read_end(*inner_, summary.log, invariants_->shadow(server_).corrupted));
-  invariants_->log_opened(server_, summary.log.entries, end);
+  invariants_->log_opened(server_, summary.log, end);
+  if (summary.torn_up_to) invariants_->log_is_torn(server_);
   return summary;
 }
 

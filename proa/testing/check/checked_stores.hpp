@@ -32,6 +32,9 @@ class CheckedLogStore final : public LogStore {
   std::uint64_t bytes() const override { return inner_->bytes(); }
   std::uint64_t disk_bytes() const override { return inner_->disk_bytes(); }
   bool has_space_for(std::uint64_t bytes) const override { return inner_->has_space_for(bytes); }
+  bool can_set_aside() const override { return inner_->can_set_aside(); }
+  Result<void> set_aside() override { return inner_->set_aside(); }
+  std::optional<bool> is_in_place() const override { return inner_->is_in_place(); }
 
  private:
   std::shared_ptr<LogStore> inner_;
@@ -57,6 +60,7 @@ class CheckedStableStore final : public StableStore {
     return inner_->get(key);
   }
   Result<void> set(std::span<const KeyValue> values) override;
+  std::optional<bool> is_in_place() const override { return inner_->is_in_place(); }
 
  private:
   std::shared_ptr<StableStore> inner_;

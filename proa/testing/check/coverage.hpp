@@ -122,6 +122,19 @@ enum class Sometimes : std::uint8_t {
   other_cluster_refused,       ///< a request of one of its servers
   other_server_refused,        ///< a request for another server of the cluster
   wiped_server_added,          ///< under the id that it had before
+  // Repairs.
+  log_end_lost,               ///< a start found less than was durable
+  whole_log_lost,             ///< or no entry at all
+  elected_despite_doubt,      ///< its log does not reach the floor of a voter
+  election_needs_lost_voter,  ///< the run ended there
+  state_needed,               ///< a server cannot read an entry that it must apply
+  state_diverged,             ///< its digest differs
+  fsm_disk_lost,
+  fsm_disk_set_back,
+  fsm_disk_swapped,
+  // Levels.
+  level_raised,
+  server_too_old,  ///< and stopped
   // Results of calls.
   write_refused_as_busy,
   write_refused_by_follower,

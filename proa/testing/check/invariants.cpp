@@ -70,6 +70,8 @@ void Invariants::process_ended(std::size_t server) {
   shadows_[server].run = {};
   shadows_[server].restore_asked = false;
   shadows_[server].commit_as_leader = {};
+  shadows_[server].repair = Repair::none;
+  shadows_[server].installed = {};
 }
 
 void Invariants::replaced(std::size_t server, const Server& by) {
@@ -79,13 +81,15 @@ void Invariants::replaced(std::size_t server, const Server& by) {
 
 void Invariants::wiped(std::size_t server) {
   const ServerShadow& before = shadows_[server];
-  shadows_[server] = {.id = before.id, .address = before.address, .wiped = true};
+  shadows_[server] = {
+      .id = before.id, .address = before.address, .wiped = true, .level_max = before.level_max};
 }
 
 // Log matching (paper §5.3): entries with the same index and term are equal, and so are all entries
 // before them.
-void Invariants::entry_seen(const ServerShadow& at, LogIndex index, Term prev_term,
-                            const EntryFacts& facts) {
+void Invariants::entry_seen(const ServerShadow& at, const Entry& entry, Term prev_term) {
+  const LogIndex index = entry.index;
+  const EntryFacts facts = facts_of(entry);
   if (entries_.size() <= index.value) entries_.resize(index.value + 1);
   std::vector<KnownEntry>& all = entries_[index.value];
   for (const KnownEntry& known : all) {
@@ -101,12 +105,21 @@ void Invariants::entry_seen(const ServerShadow& at, LogIndex index, Term prev_te
     }
     return;
   }
-  all.push_back({.facts = facts, .prev_term = prev_term});
+  all.push_back({.facts = facts, .prev_term = prev_term, .time = entry.appended_at});
+  check_time(at, entry, prev_term);
+}
+
+const Invariants::KnownEntry* Invariants::known_entry(LogPosition position) const {
+  if (position.index.value >= entries_.size()) return nullptr;
+  for (const KnownEntry& known : entries_[position.index.value]) {
+    if (known.facts.term == position.term) return &known;
+  }
+  return nullptr;
 }
 
 void Invariants::entries_seen(ServerShadow& at, const EntryView& entries, Term prev_term) {
   entries.for_each([&](const Entry& entry) {
-    entry_seen(at, entry.index, prev_term, facts_of(entry));
+    entry_seen(at, entry, prev_term);
     prev_term = entry.term;
     if (entry.kind == EntryKind::configuration) configuration_seen(entry);
   });
@@ -122,8 +135,9 @@ void Invariants::configuration_seen(const Entry& entry) {
 }
 
 // After a crash all durable entries are there. An unfinished write is there completely or not at
-// all.
-void Invariants::log_opened(std::size_t server, IndexRange range, const ShadowLog& end) {
+// all. Only damage takes entries away.
+void Invariants::log_opened(std::size_t server, const EntriesSummary& found, const ShadowLog& end) {
+  const IndexRange range = found.entries;
   ServerShadow& at = shadows_[server];
   const auto came_back_as = [&](const ShadowLog& expected) {
     if (range.last != expected.last() || range.first > expected.first()) return false;
@@ -144,13 +158,16 @@ void Invariants::log_opened(std::size_t server, IndexRange range, const ShadowLo
     ShadowLog with_write = at.log;
     if (at.log_in_flight) with_write.write(*at.log_in_flight);
     if (at.prefix_in_flight) with_write.truncate_prefix(*at.prefix_in_flight);
-    if (!came_back_as(with_write)) {
+    if (came_back_as(with_write)) {
+      at.log = std::move(with_write);
+    } else if (at.may_lose) {
+      log_lost(at, found);
+    } else {
       violated("durability: the log of " + at.id.value + " came back as " + to_string(range.first) +
                ".." + to_string(range.last) + ", confirmed durable was " +
                to_string(at.log.first()) + ".." + to_string(at.log.last()) +
                ", with what was in flight up to " + to_string(with_write.last()));
     }
-    at.log = std::move(with_write);
   }
   at.log_in_flight.reset();
   at.prefix_in_flight.reset();
@@ -173,6 +190,7 @@ void Invariants::log_write_begins(std::size_t server, const LogBatch& batch) {
   ServerShadow& at = shadows_[server];
   if (!at.prefix_in_flight)
     at.log_in_flight = batch;  // otherwise the truncation failed, and this write too
+  check_knows_loss(at, at.hard_state, "writes to its log");
   check_truncation(at, batch);
   if (batch.restart_after) check_restart(at, batch);
   // The entries stay committed even if the leader crashes in this write.
@@ -232,6 +250,8 @@ void Invariants::log_written(std::size_t server, const LogBatch& batch) {
   count_log_change(at, batch);
   at.log.write(batch);
   at.log_in_flight.reset();
+  at.log_is_torn = false;
+  end_loss_if_repaired(at);
   if (at.acknowledged > at.log.last()) at.acknowledged = at.log.last();
   bool changes = false;
   batch.entries.for_each(
@@ -269,6 +289,8 @@ void Invariants::hard_state_opened(std::size_t server, const HardState& found) {
 void Invariants::hard_state_write_begins(std::size_t server, const HardState& hard_state) {
   ServerShadow& at = shadows_[server];
   at.hard_state_in_flight = hard_state;
+  check_floor_stays(at, hard_state);
+  check_stays_diverged(at, hard_state);
   if (hard_state.term < at.hard_state.term) {
     violated("the term only grows: " + at.id.value + " saves " + described(hard_state) + " after " +
              described(at.hard_state));

@@ -34,6 +34,8 @@ struct CheckCounters {
   std::uint64_t snapshots_compared = 0;  ///< with another snapshot of the same index
   std::uint64_t restores = 0;            ///< restores by users that a leader has made durable
   std::uint64_t restores_lost = 0;       ///< restores of which a later leader did not know
+  std::uint64_t logs_damaged = 0;        ///< a start found less than was durable
+  std::uint64_t losses_repaired = 0;     ///< the server has got that far again
 };
 
 /// Checks the safety properties of Raft (paper Figure 3) and the durability rules of
@@ -63,7 +65,8 @@ class Invariants {
   // The log store and the stable store.
   /// The log after a start. `end` holds its last entries, or only their last term if they are
   /// corrupt. The others are compared when they are applied.
-  void log_opened(std::size_t server, IndexRange range, const ShadowLog& end);
+  void log_opened(std::size_t server, const EntriesSummary& found, const ShadowLog& end);
+  void log_is_torn(std::size_t server) { shadows_[server].log_is_torn = true; }
   void log_write_begins(std::size_t server, const LogBatch& batch);
   void log_written(std::size_t server, const LogBatch& batch);
   void prefix_truncation_begins(std::size_t server, LogIndex last_removed);
@@ -72,14 +75,30 @@ class Invariants {
   void hard_state_write_begins(std::size_t server, const HardState& hard_state);
   void hard_state_written(std::size_t server, const HardState& hard_state);
 
-  // Corruption is never silent.
-  void disk_corrupted(std::size_t server) { shadows_[server].corrupted = true; }
-  /// The server detected corruption and stopped, or did not start. It must send nothing after that.
-  void corruption_found(std::size_t server) { shadows_[server].found_corruption = true; }
-  /// The content before the corruption is back.
-  void disk_restored(std::size_t server);
+  // Damage.
+  /// Until disk_repaired, a start may find less than was durable.
+  void disk_damaged(std::size_t server);
+  void disk_repaired(std::size_t server) { shadows_[server].may_lose = false; }
+  /// The configurations of the newest leader, when it led last.
+  struct Members {
+    Configuration latest = {};
+    Configuration committed = {};
+  };
+  const Members& members() const { return members_; }
+  bool has_lost_voter() const;  ///< the machine of a voter of members() was replaced
+  /// Because of doubts only all voters together can elect a leader, and one of them is lost.
+  bool needs_lost_voter() const;
   /// Entries that a server with a corrupted disk read from its log.
   void log_read(std::size_t server, const EntryView& entries);
+
+  // Levels, digests and the time.
+  void set_level(std::size_t server, std::uint64_t level);  ///< Config::level of its next process
+  /// Its digest may differ from now on.
+  void state_went_wrong(std::size_t server) { shadows_[server].has_wrong_state = true; }
+  /// The server does something that needs a right state.
+  void serves(const ServerShadow& at, const std::string& how);
+  /// All wall clocks but one show this time.
+  void set_right_time(std::function<WallTime()> now) { right_time_ = std::move(now); }
 
   // A user's restore replaces the state of the whole cluster.
   /// Until its process ends, `server` may store a state that is not committed.
@@ -139,6 +158,8 @@ class Invariants {
     const Configuration* committed = nullptr;  ///< nullptr: unchanged
     LogIndex catch_up_to = {};                 ///< HardState::catch_up_to
     std::optional<ClusterId> cluster = {};     ///< HardState::cluster
+    Term snapshot_term = {};
+    Repair repair = Repair::none;
   };
   void core_state(std::size_t server, const CoreState& state);
   void process_ended(std::size_t server);
@@ -163,9 +184,11 @@ class Invariants {
   struct KnownEntry {
     EntryFacts facts = {};
     Term prev_term = {};
+    WallTime time = {};
   };
 
-  void entry_seen(const ServerShadow& at, LogIndex index, Term prev_term, const EntryFacts& facts);
+  const KnownEntry* known_entry(LogPosition position) const;
+  void entry_seen(const ServerShadow& at, const Entry& entry, Term prev_term);
   void entries_seen(ServerShadow& at, const EntryView& entries, Term prev_term);
   void configuration_seen(const Entry& entry);
   std::optional<EntryFacts> facts_at(const ServerShadow& at, LogIndex index) const;
@@ -198,7 +221,20 @@ class Invariants {
   void grants(const ServerShadow& from, const RequestVoteRequest& request, Term reply_term);
   bool is_own_address(const ServerAddress& address) const;
   bool holds(const ServerShadow& at, LogPosition position) const;
-  void check_may_send(const ServerShadow& at);
+  bool could_be_elected(const Configuration& configuration, LogPosition end) const;
+  // For damage.
+  void note_loss(ServerShadow& at);
+  void log_lost(ServerShadow& at, const EntriesSummary& found);
+  void started_from(ServerShadow& at, LogPosition snapshot);
+  void end_loss_if_repaired(ServerShadow& at);
+  void check_knows_loss(const ServerShadow& at, const HardState& state, const char* how);
+  void check_floor_stays(const ServerShadow& at, const HardState& state);
+  void check_vote_after_loss(const ServerShadow& from, const RequestVoteRequest& request);
+  // For levels, digests and the time.
+  void check_level(const ServerShadow& leader, bool has_led);
+  void check_repair(ServerShadow& at, const CoreState& state);
+  void check_stays_diverged(const ServerShadow& at, const HardState& state);
+  void check_time(const ServerShadow& at, const Entry& entry, Term prev_term);
   // For the coverage.
   void count_refused_vote(const ServerShadow& from, const RequestVoteRequest& request,
                           Term reply_term);
@@ -211,7 +247,11 @@ class Invariants {
   void count_end(const ServerShadow& at);
 
   std::vector<ServerShadow> shadows_;
-  std::vector<ServerShadow> lost_;  ///< replaced servers: what they confirmed still counts
+  /// Servers before their replacement or damage: what they confirmed still counts.
+  std::vector<ServerShadow> lost_;
+  Members members_;
+  std::uint64_t level_ = 1;  ///< the highest that a leader has committed
+  std::function<WallTime()> right_time_;
   std::map<Term, Leader> leaders_;
   std::vector<std::vector<KnownEntry>> entries_;    ///< by index: every entry that any server had
   std::vector<EntryFacts> committed_;               ///< [0] is index 1

@@ -47,7 +47,7 @@ Voters voters_for(const ServerShadow& candidate, const std::vector<ServerShadow>
   for (std::size_t number = 0; number < servers.size(); ++number) {
     const ServerShadow& voter = servers[number];
     if (!candidate.latest.has_vote(voter.id)) continue;
-    const bool may_elect = end_of(voter) <= end;
+    const bool may_elect = end_of(voter) <= end && voter.lost <= end;
     const bool may_follow = candidate.leading && voter.hard_state.term <= candidate.led;
     if (may_elect || may_follow) voters.would_follow |= Servers{1} << number;
   }

@@ -67,6 +67,10 @@ void Invariants::count_leader(const ServerShadow& leader, Term term) {
   if (std::any_of(shadows_.begin(), shadows_.end(), is_another)) {
     coverage_.happened(Sometimes::leader_beside_old_one);
   }
+  const auto doubts = [&](const ServerShadow& voter) {
+    return leader.latest.has_vote(voter.id) && durable_end(leader) < floor_of(voter.hard_state);
+  };
+  if (std::ranges::any_of(shadows_, doubts)) coverage_.happened(Sometimes::elected_despite_doubt);
   const auto now = leaders_.find(term);
   if (now == leaders_.begin()) return;
   const auto before = std::prev(now);

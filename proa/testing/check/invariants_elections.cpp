@@ -37,29 +37,30 @@ const Configuration* Invariants::durable_configuration(const ServerShadow& at) c
   return nullptr;
 }
 
+/// By a majority of voters that have lost nothing beyond `end`.
+bool Invariants::could_be_elected(const Configuration& configuration, LogPosition end) const {
+  const auto grants = std::ranges::count_if(shadows_, [&](const ServerShadow& voter) {
+    return configuration.has_vote(voter.id) && durable_end(voter) <= end && voter.lost <= end;
+  });
+  return static_cast<std::size_t>(grants) >= configuration.quorum();
+}
+
 // Leader completeness (paper §5.4), ahead of time: if all servers restarted, every server that
 // could be elected in its own configuration would have all committed entries. Two configurations
 // without a common majority break this rule long before there are two leaders. Left out are a
-// user's restore until a majority has it, servers that detected corruption, because they do not
-// start, and servers that know that their log is too old.
+// user's restore until a majority has it, and servers that know that their log is too old.
 void Invariants::check_possible_leaders() {
   const LogIndex last = last_committed();
   if (last == LogIndex{} || restoring_) return;
   const LogPosition needed{.term = committed(last)->term, .index = last};
   for (const ServerShadow& candidate : shadows_) {
-    if (candidate.found_corruption) continue;
     const LogPosition end = durable_end(candidate);
     if (end.index < std::max(candidate.hard_state.catch_up_to, candidate.snapshot_needs)) continue;
     const bool has_all = last <= candidate.snapshot.index ||
                          (continues_snapshot(candidate) && holds(candidate, needed));
     if (has_all) continue;
     const Configuration* configuration = durable_configuration(candidate);
-    if (configuration == nullptr) continue;
-    const auto grants = std::count_if(shadows_.begin(), shadows_.end(), [&](const auto& voter) {
-      return configuration->has_vote(voter.id) && !voter.found_corruption &&
-             durable_end(voter) <= end;
-    });
-    if (static_cast<std::size_t>(grants) < configuration->quorum()) continue;
+    if (configuration == nullptr || !could_be_elected(*configuration, end)) continue;
     return violated("leader completeness, ahead of time: " + candidate.id.value +
                     ", whose log ends at " + to_string(end) + ", could be elected by " +
                     to_string(*configuration) + " without the committed entry " +

@@ -29,18 +29,11 @@ std::string term_and_vote(const HardState& state) {
 void Invariants::sends(std::size_t server, const Request& request) {
   ++counters_.messages_checked;
   ServerShadow& from = shadows_[server];
-  check_may_send(from);
   if (const auto* append = std::get_if<AppendEntriesRequest>(&request)) {
     sends_append(from, *append);
   } else if (const auto* vote = std::get_if<RequestVoteRequest>(&request)) {
     sends_vote_request(from, *vote);
   }
-}
-
-void Invariants::check_may_send(const ServerShadow& at) {
-  if (!at.found_corruption) return;
-  violated("corruption is never silent: " + at.id.value +
-           " has detected corruption on its disk, but sends messages");
 }
 
 void Invariants::sends_append(ServerShadow& from, const AppendEntriesRequest& request) {
@@ -123,7 +116,6 @@ void Invariants::answers(std::size_t server, const Request& request, const Reply
   const bool only_tells_its_cluster = pre_vote != nullptr && !pre_vote->granted;
   if (!only_tells_its_cluster) answers_sender(server, driver::sender_of(request));
   ServerShadow& from = shadows_[server];
-  check_may_send(from);
   if (term_of(reply) > from.hard_state.term) {
     violated("persist before speak: " + from.id.value + " answers in term " +
              to_string(term_of(reply)) + ", durable is " + term_and_vote(from.hard_state));
@@ -160,6 +152,7 @@ void Invariants::confirms(ServerShadow& from, const AppendEntriesRequest& reques
 
 void Invariants::grants(const ServerShadow& from, const RequestVoteRequest& request,
                         Term reply_term) {
+  check_vote_after_loss(from, request);
   const HardState& durable = from.hard_state;
   if (reply_term == request.term && durable.term == request.term &&
       durable.vote == std::optional{request.candidate}) {
@@ -175,11 +168,8 @@ void Invariants::grants(const ServerShadow& from, const RequestVoteRequest& requ
 std::optional<EntryFacts> Invariants::facts_at(const ServerShadow& at, LogIndex index) const {
   if (const EntryFacts* durable = at.log.find(index)) return *durable;
   // A leader may commit an entry that is durable on its followers, but not yet on itself.
-  if (index.value >= entries_.size()) return std::nullopt;
-  for (const KnownEntry& known : entries_[index.value]) {
-    if (known.facts.term == at.led) return known.facts;
-  }
-  return std::nullopt;
+  const KnownEntry* known = known_entry({.term = at.led, .index = index});
+  return known != nullptr ? std::optional{known->facts} : std::nullopt;
 }
 
 void Invariants::core_state(std::size_t server, const CoreState& state) {
@@ -189,6 +179,7 @@ void Invariants::core_state(std::size_t server, const CoreState& state) {
   by.candidate = state.asks_for_votes;
   if (!state.asks_for_votes) by.asked_for_votes_in = {};
   if (is_new) by.catches_up_to = last_committed();
+  if (is_new) started_from(by, {.term = state.snapshot_term, .index = state.snapshot});
   by.adopted = state.snapshot;
   by.leads_from = state.catch_up_to;
   if (state.asks_for_votes && state.last && *state.last < state.catch_up_to) {
@@ -213,6 +204,11 @@ void Invariants::core_state(std::size_t server, const CoreState& state) {
   if (led && !state.leads) count_step_down(by, state.term);
   if (state.leads) leads(by, state.term);
   if (state.leads) by.commit_as_leader = state.commit;
+  if (state.leads && (!led || has_changed || has_committed) && newest_leader() == server) {
+    check_level(by, led);
+    members_ = {.latest = by.latest, .committed = by.committed};
+  }
+  check_repair(by, state);
   if (is_new || has_changed) check_configurations_meet(by);
   check_order(by, state);
   if (state.commit < by.commit) {
@@ -289,11 +285,13 @@ void Invariants::check_quorum(const ServerShadow& by, LogIndex index, const char
 }
 
 bool Invariants::majority_holds(const Configuration& configuration, LogPosition position) const {
-  const auto counts = [&](const ServerShadow& shadow) {
-    return configuration.has_vote(shadow.id) && holds(shadow, position);
-  };
-  const auto holders = std::count_if(shadows_.begin(), shadows_.end(), counts) +
-                       std::count_if(lost_.begin(), lost_.end(), counts);
+  const auto holders = std::ranges::count_if(configuration.servers, [&](const Server& member) {
+    const auto counts = [&](const ServerShadow& at) {
+      return at.id == member.id && holds(at, position);
+    };
+    return configuration.has_vote(member.id) &&
+           (std::ranges::any_of(shadows_, counts) || std::ranges::any_of(lost_, counts));
+  });
   return static_cast<std::size_t>(holders) >= configuration.quorum();
 }
 
@@ -315,6 +313,7 @@ void Invariants::applies(std::size_t server, const Committed& entry) {
              to_string(at.commit));
   }
   if (index > at.commit) commit_advances(at, index, "applies");
+  if (lacks_state(at.repair) && index > at.stopped_at) serves(at, "applies " + to_string(index));
   if (index <= at.applied) {
     violated("each entry once, in order: " + at.id.value + " applies " + to_string(index) +
              " after " + to_string(at.applied));

@@ -101,6 +101,7 @@ bool Invariants::is_users_restore(std::size_t server, const SnapshotMeta& meta) 
 /// The new configuration does not come from an entry.
 void Invariants::recovers(std::size_t server) {
   recovering_ = server;
+  members_ = {};
   committed_configurations_.clear();
   configurations_.clear();
   changes_.recovered();
@@ -147,17 +148,13 @@ void Invariants::snapshots_listed(std::size_t server, const std::vector<Snapshot
   }
   // A corrupted snapshot may be missing from the list. The server must detect that itself.
   if (at.corrupted) {
-    if (!at.runs) at.unreadable = std::max(at.unreadable, std::exchange(at.snapshot, newest));
+    if (at.runs) return;
+    note_loss(at);
+    at.snapshot = newest;
     return;
   }
   violated("durability: the newest snapshot of " + at.id.value + " ends at " + to_string(newest) +
            ", confirmed durable was one up to " + to_string(at.snapshot));
-}
-
-void Invariants::disk_restored(std::size_t server) {
-  ServerShadow& at = shadows_[server];
-  at.found_corruption = false;
-  at.snapshot = std::max(at.snapshot, std::exchange(at.unreadable, {}));
 }
 
 void Invariants::snapshot_opened(std::size_t server, const SnapshotMeta& meta) {
@@ -183,6 +180,7 @@ void Invariants::restores(std::size_t server) {
              to_string(last) + " after it has applied " + to_string(at.applied));
   }
   at.applied = last.index;
+  if (at.runs) at.installed = last.index;
   at.stored = {};
   at.run = last.index;
 }

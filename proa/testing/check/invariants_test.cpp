@@ -16,26 +16,11 @@ TEST_F(InvariantsOf, AHealthyClusterReportNothing) {
 }
 
 TEST_F(InvariantsOf, CorruptionRefuseALogThatGivesSomethingElseThanWasWritten) {
-  invariants.disk_corrupted(1);
+  invariants.disk_damaged(1);
   invariants.log_read(1, entries(2, 1, "bc"));
   EXPECT_EQ(verdict(), "good");
   invariants.log_read(1, entries(2, 1, "bx"));
   EXPECT_EQ(verdict(), "corruption is never silent");
-}
-
-TEST_F(InvariantsOf, CorruptionRefuseAServerThatSendsAfterItDetectedIt) {
-  invariants.corruption_found(1);
-  invariants.answers(1, append(1, {}, entries(1, 1, "abc"), 0),
-                     AppendEntriesReply{.term = {1}, .success = true});
-  EXPECT_EQ(verdict(), "corruption is never silent");
-}
-
-TEST_F(InvariantsOf, CorruptionAllowMessagesOfTheReplacement) {
-  invariants.disk_corrupted(2);
-  invariants.corruption_found(2);
-  invariants.replaced(2, {.id = {"s3#2"}, .address = {"s3#2"}});
-  invariants.answers(2, vote_request(0, "s1"), RequestVoteReply{});
-  EXPECT_EQ(verdict(), "good") << *invariants.violation();
 }
 
 // The ids of two clusters may be equal, but not their addresses.
@@ -104,31 +89,6 @@ TEST_F(InvariantsOf, ElectionsRefuseAConfigurationWithoutAServerThatHasTheCommit
   save(2, 2, "s3");
   write(2, {.entries = configuration({Term{2}, LogIndex{1}}, {"s3"})});
   EXPECT_EQ(verdict(), "leader completeness, ahead of time");
-}
-
-// The log of s2 seems shorter, because its snapshot cannot be read. But s2 does not start until its
-// disk is restored.
-TEST_F(InvariantsOf, ElectionsIgnoreAServerThatDoesNotStartBecauseOfCorruption) {
-  save(0, 3, "s1");
-  save(1, 3, "s1");
-  write(0, {.entries = entries(4, 3, "d")});
-  write(1, {.entries = entries(4, 3, "d")});
-  invariants.sends(0, append(3, {Term{1}, LogIndex{3}}, {}, 4));
-  ASSERT_EQ(invariants.last_committed(), LogIndex{4});
-  invariants.snapshot_stored(1, {.last = {Term{3}, LogIndex{4}}});
-  invariants.prefix_truncation_begins(1, {4});
-  invariants.prefix_truncated(1, {4});
-
-  invariants.disk_corrupted(1);
-  invariants.process_ended(1);
-  invariants.snapshots_listed(1, {});
-  invariants.corruption_found(1);
-  save(2, 2, "s3");
-  write(2, {.entries = configuration({Term{2}, LogIndex{1}}, {"s2", "s3"})});
-  EXPECT_EQ(verdict(), "good") << *invariants.violation();
-  invariants.disk_restored(1);
-  write(2, {.entries = configuration({Term{2}, LogIndex{2}}, {"s2", "s3"})});
-  EXPECT_EQ(verdict(), "good") << *invariants.violation();
 }
 
 // Paper §5.3.
@@ -312,7 +272,7 @@ TEST_F(InvariantsOf, RecoveryTellsByTheLastTermWhetherAWriteWasKeptIfTheEndCanno
     invariants.log_write_begins(1, {.truncate_from = LogIndex{4}, .entries = entries(4, 2, "x")});
     ShadowLog unread;
     unread.restart_after({.term = {term}, .index = {4}});
-    invariants.log_opened(1, {.first = {1}, .last = {4}}, unread);
+    invariants.log_opened(1, {.entries = {.first = {1}, .last = {4}}}, unread);
     EXPECT_EQ(invariants.shadow(1).log.term_at({4}), Term{term});
   }
   EXPECT_EQ(verdict(), "good") << *invariants.violation();

@@ -116,6 +116,7 @@ KeptFiles kept_on(const SimDisk& disk) {
     } else if (path.starts_with(log)) {
       const std::string name = path.substr(log.size());
       if (name.ends_with(".spare")) return void(++kept.spare_segments);
+      if (name.ends_with(".damaged")) return;  // of the one log that was set aside
       if (!store::parse_segment_name(name)) ++kept.temporary_files;
     } else if (path != kStableFile) {
       ++kept.temporary_files;

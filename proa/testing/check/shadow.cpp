@@ -36,6 +36,11 @@ EntryFacts facts_of(const Entry& entry) {
   return {.term = entry.term, .kind = entry.kind, .hash = hash};
 }
 
+LogPosition floor_of(const HardState& state) {
+  return std::max(state.repair_floor.value_or(LogPosition{}),
+                  state.torn_floor.value_or(LogPosition{}));
+}
+
 void StateHash::add_word(std::uint64_t word) { hash_ = mix(hash_, word); }
 
 void StateHash::add(ByteView bytes) {

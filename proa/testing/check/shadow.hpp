@@ -8,6 +8,7 @@
 #include "proa/model/configuration.hpp"
 #include "proa/model/hard_state.hpp"
 #include "proa/model/log_summary.hpp"
+#include "proa/model/repair.hpp"
 
 namespace proa::testing {
 
@@ -20,6 +21,9 @@ struct EntryFacts {
 };
 
 EntryFacts facts_of(const Entry& entry);
+
+/// The server gives its vote without a doubt only to a log that reaches this.
+LogPosition floor_of(const HardState& state);
 
 /// A hash over bytes that arrive in pieces. It does not depend on how they are split.
 class StateHash {
@@ -75,13 +79,17 @@ struct ServerShadow {
 
   LogPosition snapshot = {};      ///< end of the newest durable snapshot
   LogIndex snapshot_needs = {};   ///< its SnapshotMeta::catch_up_to
-  LogPosition unreadable = {};    ///< end of a corrupted snapshot; a restored disk has it again
   LogPosition opened = {};        ///< end of the snapshot that was opened last
-  bool corrupted = false;         ///< some content of its disk was corrupted
-  bool found_corruption = false;  ///< the server detected corruption and stopped
+  bool corrupted = false;         ///< its disk was damaged at some time
+  bool may_lose = false;          ///< the latest damage is not repaired yet
   bool removes_snapshot = false;  ///< a crash may come before or after the removal
   bool restore_asked = false;     ///< a user called restore() on this process
   bool wiped = false;             ///< it lost its data after its removal, and kept its id
+  bool log_is_torn = false;       ///< a start has found an incomplete batch, and no write followed
+  bool has_wrong_state = false;   ///< a fault has changed its state machine at some time
+  std::uint64_t level_max = 1;    ///< the highest Config::level of its processes
+  /// Where its durable log ended before damage took entries away, until it reaches there again.
+  std::optional<LogPosition> lost = {};
 
   // Of the running process only.
   bool runs = false;  ///< the server has started
@@ -100,6 +108,9 @@ struct ServerShadow {
   Configuration committed = {};
   bool applies_before_sync = false;  ///< Config::apply_before_sync
   LogIndex commit_as_leader = {};    ///< its commit index when it led last
+  Repair repair = Repair::none;
+  LogIndex stopped_at = {};  ///< its commit index when it began to lack its state
+  LogIndex installed = {};   ///< end of the last snapshot that it restored while it ran
 };
 
 }  // namespace proa::testing

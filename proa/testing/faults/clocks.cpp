@@ -51,12 +51,19 @@ std::vector<SimClock> draw_clocks(Choices& random, std::size_t machines) {
 ClockFaults::ClockFaults(SimCluster& cluster, const ClockFaultOptions& options, Choices choices)
     : PeriodicInjector(
           cluster, {.weights = options.weights, .pause_max = options.pause_max, .tag = kClocksTag},
-          std::move(choices)) {}
+          std::move(choices)),
+      only_first_is_wrong_(options.only_first_is_wrong) {
+  if (!only_first_is_wrong_) return;
+  cluster.invariants().set_right_time([&scheduler = cluster.scheduler()] {
+    return WallTime{.unix_seconds = kWallClockStart + scheduler.now().since_start / 1s};
+  });
+}
 
 void ClockFaults::inject(std::size_t fault, bool enabled) {
-  const std::size_t server = any_server();
+  const std::size_t any = any_server();
   if (!enabled) return;
   const auto trouble = static_cast<ClockTrouble>(fault);
+  const std::size_t server = trouble == ClockTrouble::wall_step && only_first_is_wrong_ ? 0 : any;
   announce(server, name_of(trouble));
   ++counters_.made[fault];
   trouble == ClockTrouble::late_timers ? delay_timers(server) : step_wall_clock(server);

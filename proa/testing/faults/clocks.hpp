@@ -19,6 +19,8 @@ const char* name_of(ClockTrouble trouble);
 struct ClockFaultOptions {
   std::array<std::uint64_t, kClockTroubles> weights = {};  ///< by ClockTrouble; 0: never
   Duration pause_max = std::chrono::seconds{5};            ///< between two faults
+  /// Only the wall clock of the first server is set, and all others must be exact.
+  bool only_first_is_wrong = false;
 };
 
 /// Each kind of fault is on in about a third of all seeds.
@@ -45,6 +47,7 @@ class ClockFaults final : public PeriodicInjector {
   void step_wall_clock(std::size_t server);
   void heal() override;
 
+  bool only_first_is_wrong_;
   ClockFaultCounters counters_;
 };
 

@@ -60,6 +60,19 @@ std::vector<DiskPlace> log_at_rest(const SimDisk& disk, const std::string& direc
   return places;
 }
 
+std::vector<DiskPlace> last_batch_at_rest(const SimDisk& disk, const std::string& directory) {
+  const std::vector<FoundSegment> segments = segments_of(disk, directory);
+  if (segments.empty() || !is_at_rest(*segments.back().file)) return {};
+  const FoundSegment& newest = segments.back();
+  const std::uint64_t block = disk.options().block_bytes;
+  const std::uint64_t begin = last_batch_in(newest, block);
+  const std::uint64_t end = std::min<std::uint64_t>(begin + 2 * block, newest.file->cache.size());
+  if (end < begin + block) return {};
+  const std::uint64_t rest = begin + kSectorBytes;
+  return {{.path = newest.path, .begin = begin, .end = rest, .keeps_sectors = true},
+          {.path = newest.path, .begin = rest, .end = end}};
+}
+
 std::vector<DiskPlace> stable_at_rest(const SimDisk& disk, const std::string& path) {
   std::vector<DiskPlace> places;
   disk.for_each_file([&](const std::string& name, const SimInode& file) {
@@ -92,7 +105,8 @@ bool corrupt(SimDisk& disk, const DiskPlace& place, Choices& random) {
   const std::uint64_t bit = random.below(8);
   const bool is_whole_sector = random.percent(50);
   const std::uint64_t noise = random.next();
-  if (!is_whole_sector) return disk.flip_bit(place.path, at, static_cast<std::uint32_t>(bit));
+  if (!is_whole_sector || place.keeps_sectors)
+    return disk.flip_bit(place.path, at, static_cast<std::uint32_t>(bit));
   const std::uint64_t begin = std::max(place.begin, at / kSectorBytes * kSectorBytes);
   const std::uint64_t end = std::min(place.end, begin + kSectorBytes);
   std::vector<std::byte> bytes(end - begin);

@@ -14,11 +14,15 @@ struct DiskPlace {
   std::string path = {};
   std::uint64_t begin = 0;
   std::uint64_t end = 0;
+  bool keeps_sectors = false;  ///< corrupt() changes only a bit
 };
 
-/// The durable parts of a log's segments. The newest segment ends before its last batch: a
-/// corrupted last batch looks like a torn write (docs/internals/storage.md).
+/// The segments of a log, oldest first, without the last batch. Only those that are durable.
 std::vector<DiskPlace> log_at_rest(const SimDisk& disk, const std::string& directory);
+
+/// The first two blocks of that last batch. Its first sector stays recognisable: otherwise no start
+/// could tell that it was ever written (docs/internals/storage.md).
+std::vector<DiskPlace> last_batch_at_rest(const SimDisk& disk, const std::string& directory);
 
 /// The used parts of both copies in a stable file.
 std::vector<DiskPlace> stable_at_rest(const SimDisk& disk, const std::string& path);

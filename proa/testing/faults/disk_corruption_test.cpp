@@ -71,50 +71,27 @@ TEST(SimDisk, IsDamagedUntilTheCorruptedPartIsWrittenAgain) {
   EXPECT_FALSE(disk->is_damaged());
 }
 
-TEST(SimDisk, UndoesOnlyDamageThatWasNotOverwritten) {
-  const auto disk = std::make_shared<SimDisk>(SimDiskOptions{}, 1);
-  SimFileSystem files{disk};
-  const auto file = files.open("/a", OpenMode::create).value();
-  ASSERT_TRUE(file->write_at(0, view_of("sound and old")));
-  ASSERT_TRUE(file->sync());
-  ASSERT_TRUE(disk->damage("/a", 0, view_of("xx")));
-  ASSERT_TRUE(disk->damage("/a", 10, view_of("xx")));
-  ASSERT_TRUE(file->write_at(10, view_of("new")));
-  ASSERT_TRUE(file->sync());
-  disk->undo_damage();
-  EXPECT_FALSE(disk->is_damaged());
-  std::string content(13, ' ');
-  ASSERT_TRUE(file->read_at(0, std::as_writable_bytes(std::span{content})));
-  EXPECT_EQ(content, "sound and new");
-}
-
-TEST(SimDisk, UndoesNothingInAFileThatWasRecycled) {
+TEST(SimDisk, IsNotDamagedByAFileThatWasRenamed) {
   const auto disk = std::make_shared<SimDisk>(SimDiskOptions{}, 1);
   SimFileSystem files{disk};
   const auto file = files.open("/a", OpenMode::create).value();
   ASSERT_TRUE(file->write_at(0, view_of("old")) && file->sync());
   ASSERT_TRUE(disk->damage("/a", 0, view_of("new")));
-  ASSERT_TRUE(files.rename("/a", "/b") && file->write_at(0, view_of("new")) && file->sync());
-  disk->undo_damage();
-  std::string content(3, ' ');
-  ASSERT_TRUE(file->read_at(0, std::as_writable_bytes(std::span{content})));
-  EXPECT_EQ(content, "new");
+  ASSERT_TRUE(files.rename("/a", "/b"));
+  EXPECT_FALSE(disk->is_damaged());
 }
 
-TEST(SimDisk, AlsoUndoesDamageThatWasSetAside) {
+TEST(SimDisk, LosesAFolderForGoodWhileItsOpenFilesStayUsable) {
   const auto disk = std::make_shared<SimDisk>(SimDiskOptions{}, 1);
   SimFileSystem files{disk};
-  const auto file = files.open("/a", OpenMode::create).value();
-  ASSERT_TRUE(file->write_at(0, view_of("sound")));
-  ASSERT_TRUE(file->sync());
-  ASSERT_TRUE(disk->damage("/a", 0, view_of("xx")));
-  disk->set_damage_aside();
-  EXPECT_FALSE(disk->is_damaged());
-  ASSERT_TRUE(disk->damage("/a", 1, view_of("yy")));
-  disk->undo_damage();
-  std::string content(5, ' ');
-  ASSERT_TRUE(file->read_at(0, std::as_writable_bytes(std::span{content})));
-  EXPECT_EQ(content, "sound");
+  ASSERT_TRUE(files.create_directories("a/b") && files.sync_directory("/"));
+  ASSERT_TRUE(files.sync_directory("a"));
+  const auto file = files.open("a/b/c", OpenMode::create).value();
+  EXPECT_FALSE(disk->lose("a/c"));
+  EXPECT_TRUE(disk->lose("a/b"));
+  EXPECT_TRUE(file->write_at(0, view_of("still open")) && file->sync());
+  disk->cut_power();
+  EXPECT_TRUE(files.list("a").value().empty());
 }
 
 TEST(SimDisk, CanReturnTheContentBeforeTheLatestDurableWrite) {
@@ -132,9 +109,6 @@ TEST(SimDisk, CanReturnTheContentBeforeTheLatestDurableWrite) {
   std::string content(11, ' ');
   ASSERT_TRUE(file->read_at(0, std::as_writable_bytes(std::span{content})));
   EXPECT_EQ(content, "older  !!!!");
-  disk->undo_damage();
-  ASSERT_TRUE(file->read_at(0, std::as_writable_bytes(std::span{content})));
-  EXPECT_EQ(content, "newest !!!!");
 }
 
 TEST(SimDisk, ReturnsNothingOlderThanTheContentThatAPowerCutReplaced) {
@@ -167,7 +141,21 @@ TEST(SimDisk, KeepsNoOldContentByDefault) {
   EXPECT_FALSE(make_stale(*disk, log_at_rest(*disk, "wal").front(), random));
 }
 
-// Only the last batch is left out: a corrupted one looks like a torn write.
+TEST(DiskCorruption, OfTheLastBatchIsReportedOrHasNoEffect) {
+  std::uint64_t found = 0;
+  for (std::uint64_t seed = 0; seed < kCorruptionSeeds; ++seed) {
+    const auto disk = disk_with_log(5);
+    Choices random{seed};
+    ASSERT_TRUE(corrupt(*disk, last_batch_at_rest(*disk, "wal").at(0), random));
+    const auto opened = open(disk);
+    ASSERT_TRUE(opened) << seed;
+    if (opened->log.entries.last == LogIndex{5}) continue;
+    EXPECT_GE(opened->torn_up_to, LogIndex{5}) << seed;
+    ++found;
+  }
+  EXPECT_GT(found, kCorruptionSeeds / 2);
+}
+
 TEST(DiskCorruption, OfALogIsDetectedOrHasNoEffect) {
   std::uint64_t found = 0;
   std::uint64_t repaired = 0;

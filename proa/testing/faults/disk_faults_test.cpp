@@ -11,6 +11,7 @@ TEST(DiskFaults, AreOffOnAnEmptyTape) {
   TapeDeck deck{Tape{}};
   Choices choices{1, &deck, "world"};
   EXPECT_EQ(draw_disk_faults(choices).weights, DiskFaultOptions{}.weights);
+  EXPECT_EQ(draw_damage(choices).weights, DamageOptions{}.weights);
 }
 
 // Swarm testing: a fault that is always on can prevent others from having an effect.
@@ -21,8 +22,6 @@ TEST(DiskFaults, EachClassIsOnInSomeSeedsAndAllAreOffInMany) {
     Choices choices{seed};
     const DiskFaultOptions options = draw_disk_faults(choices);
     if (options.weights == DiskFaultOptions{}.weights) ++calm;
-    EXPECT_EQ(needs_old_content(options),
-              options.weights[static_cast<std::size_t>(DiskTrouble::stale_read)] > 0);
     for (std::size_t trouble = 0; trouble < kDiskTroubles; ++trouble)
       on[trouble] += options.weights[trouble] > 0 ? 1 : 0;
   }

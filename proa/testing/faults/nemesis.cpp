@@ -56,13 +56,15 @@ Nemesis::Nemesis(SimCluster& cluster, NemesisOptions options, Choices choices)
       restarts_(random_.part("restarts")),
       recoveries_(random_.apart("recoveries")),
       replacements_(random_.apart("replacements")),
-      disk_faults_(cluster, options.disks, random_.apart("disk faults")),
+      damage_(cluster, options.damage, random_.apart("damage")),
+      disk_faults_(cluster, options.disks, damage_, random_.apart("disk faults")),
       calm_network_(cluster.network_options()) {}
 
 void Nemesis::start() {
   plan_next_move();
   if (others_ != nullptr) others_->start();
   disk_faults_.start();
+  damage_.start();
 }
 
 Crash Nemesis::draw_kind(Choices& random) {
@@ -100,6 +102,7 @@ void Nemesis::plan_next_move() {
 void Nemesis::make_next_move() {
   if (stopped_) return;
   random_.resume("strike");
+  tear_only_with_all_voters();
   if (is_suspended()) return plan_next_move();
   const auto move = static_cast<Move>(random_.weighted(options_.weights));
   random_.note(name_of(move));
@@ -305,19 +308,16 @@ void Nemesis::replace() {
   const std::size_t server = any_server();
   if (!is_dispensable(server)) return;
   cluster_.crash(server, Crash::power);
-  give_another_machine(server);
-}
-
-/// Restores the disk of a corrupted server if the others cannot elect a leader without it. That can
-/// happen after the corruption: voters that lag do not know newer members, and give them no vote.
-void Nemesis::replace_or_restore(std::size_t server) {
-  is_dispensable(server) ? give_another_machine(server) : disk_faults_.restore_disk(server);
-}
-
-void Nemesis::give_another_machine(std::size_t server) {
   replacements_.begin("replacement");
   cluster_.replace(server, replacements_.percent(50));
-  disk_faults_.replaced(server);
+  tear_only_with_all_voters();
+}
+
+/// After a torn write an election may need all voters. Without a lost one, most runs would end.
+void Nemesis::tear_only_with_all_voters() {
+  const bool tears = cluster_.options().disk.tears && !cluster_.invariants().has_lost_voter();
+  for (std::size_t server = 0; server < cluster_.size(); ++server)
+    cluster_.disk(server).options().tears = tears;
 }
 
 /// All servers but one are lost. The server with the longest log has every acknowledged entry, so
@@ -331,15 +331,12 @@ void Nemesis::recover() {
     led = std::max(led, cluster_.invariants().shadow(server).led);
   }
   if (cluster_.invariants().shadow(best).hard_state.term < led) return;
-  if (disk_faults_.is_corrupted(best)) return;
+  if (damage_.is_damaged(best)) return;
   left_behind_.reset();  // or it would start again at once
   for (std::size_t server = 0; server < cluster_.size(); ++server)
     cluster_.crash(server, Crash::process);
   disk_faults_.heal();
   cluster_.recover(best, draw_recovery_crash());
-  for (std::size_t other = 0; other < cluster_.size(); ++other) {
-    if (other != best) disk_faults_.replaced(other);
-  }
 }
 
 /// An interrupted recovery is repeated.
@@ -359,7 +356,7 @@ LogPosition Nemesis::last_position(std::size_t server) const {
   return {.term = shadow.log.find(last)->term, .index = last};
 }
 
-/// The other voters that are up to date are a quorum without this server.
+/// The other voters that are up to date and have no doubt are a quorum without this server.
 bool Nemesis::is_dispensable(std::size_t server) const {
   const auto leader = cluster_.leader();
   if (!leader || *leader == server || left_behind_ == server) return false;
@@ -369,7 +366,8 @@ bool Nemesis::is_dispensable(std::size_t server) const {
   for (std::size_t other = 0; other < cluster_.size(); ++other) {
     const ServerShadow& shadow = cluster_.invariants().shadow(other);
     if (other == server || !leads.latest.has_vote(shadow.id)) continue;
-    if (disk_faults_.is_corrupted(other)) continue;
+    if (damage_.is_damaged(other)) return false;
+    if (shadow.hard_state.torn_floor || (!shadow.runs && shadow.log_in_flight)) continue;
     if (shadow.log.last() >= leads.commit && shadow.latest == leads.latest) ++stay;
   }
   return stay >= leads.latest.quorum();
@@ -379,6 +377,7 @@ void Nemesis::suspend(Duration most) {
   suspended_until_ = cluster_.scheduler().now() + most;
   if (others_ != nullptr) others_->suspend_until(suspended_until_);
   disk_faults_.suspend_until(suspended_until_);
+  damage_.suspend_until(suspended_until_);
   for_next_leader_.reset();
   crashes_in_install_ = false;
   SimNetworkOptions network = calm_network_;
@@ -399,13 +398,13 @@ void Nemesis::resume() {
   suspended_until_ = {};
   if (others_ != nullptr) others_->suspend_until({});
   disk_faults_.suspend_until({});
+  damage_.suspend_until({});
   cluster_.set_network(calm_network_);
 }
 
 void Nemesis::server_crashed(std::size_t server) {
   if (others_ != nullptr) others_->server_crashed(server);
   disk_faults_.server_crashed(server);
-  if (disk_faults_.has_detected_corruption(server)) replace_or_restore(server);
   restarts_.begin("downtime");
   const bool stays_away = left_behind_ == server && !stopped_;
   if (stays_away) return restart_once_behind(server, cluster_.scheduler().now() + kAwayMax);
@@ -459,6 +458,7 @@ void Nemesis::stop() {
   stopped_ = true;
   if (others_ != nullptr) others_->stop();
   disk_faults_.stop();
+  damage_.stop();
   cluster_.set_network(calm_network_);
   cluster_.heal_links();
   calm_disks();

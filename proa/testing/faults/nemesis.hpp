@@ -47,6 +47,7 @@ struct NemesisOptions {
   std::uint64_t power_percent = 50;              ///< of the crashes cut the power
   std::uint64_t crash_in_recovery_percent = 10;  ///< of the restarts
   DiskFaultOptions disks = {};
+  DamageOptions damage = {};
 };
 
 /// Crashes servers and cuts links at drawn times, and undoes it again. Threads: one.
@@ -67,7 +68,12 @@ class Nemesis {
   void set_injectors(FaultInjector& others) { others_ = &others; }
   /// Sends many writes to a server at once.
   void flood_with(std::function<void(std::size_t server)> flood) { flood_ = std::move(flood); }
+  /// Tells whether a server has a reason to stop, or not to start, beside the faults of its disk.
+  void allow_stops(DiskFaults::StopReason has_reason) {
+    disk_faults_.allow_stops(std::move(has_reason));
+  }
   const DiskFaultCounters& disk_faults() const { return disk_faults_.counters(); }
+  const DamageCounters& damage() const { return damage_.counters(); }
   std::uint64_t moves_made(Move move) const { return made_[static_cast<std::size_t>(move)]; }
 
  private:
@@ -98,8 +104,7 @@ class Nemesis {
   bool is_suspended() const { return cluster_.scheduler().now() < suspended_until_; }
   void calm_disks();
   void replace();
-  void replace_or_restore(std::size_t server);
-  void give_another_machine(std::size_t server);
+  void tear_only_with_all_voters();
   void recover();
   std::optional<RecoveryCrash> draw_recovery_crash();
   LogPosition last_position(std::size_t server) const;
@@ -111,6 +116,7 @@ class Nemesis {
   Choices restarts_;
   Choices recoveries_;
   Choices replacements_;
+  DiskDamage damage_;
   DiskFaults disk_faults_;
   SimNetworkOptions calm_network_;
   std::optional<Move> for_next_leader_;     ///< is made to the next leader

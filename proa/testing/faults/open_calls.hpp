@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -15,9 +14,8 @@ namespace proa::testing {
 class OpenCalls {
  public:
   struct Call {
-    std::size_t at = 0;                      ///< the called server
-    std::string what = {};                   ///< for messages, such as "remove_server of s2"
-    std::optional<ServerId> new_voter = {};  ///< of a call of add_voter
+    std::size_t at = 0;     ///< the called server
+    std::string what = {};  ///< for messages, such as "remove_server of s2"
   };
 
   explicit OpenCalls(SimCluster& cluster) : cluster_(cluster) {}
@@ -40,9 +38,8 @@ class OpenCalls {
               std::function<void(const Result<LogIndex>&)> answered);
   void server_crashed(std::size_t server);
 
-  /// How many must be answered once all faults have ended.
-  std::size_t count() const;
-  /// A line for each of these. Each begins with a line break.
+  std::size_t count() const { return open_.size(); }
+  /// A line for each call. Each begins with a line break.
   std::string describe() const;
 
  private:
@@ -50,8 +47,6 @@ class OpenCalls {
     Call call = {};
     Instant since = {};
   };
-
-  bool must_be_answered(const Call& call) const;
 
   SimCluster& cluster_;
   std::map<std::uint64_t, Open> open_;  ///< by the number of the call

@@ -13,15 +13,15 @@ constexpr std::size_t kNewVoter = 2;
 
 /// After 10 s the leader is asked to give a vote to s3, which is down.
 struct AddsAVoter {
-  explicit AddsAVoter(std::size_t voters)
-      : cluster{{.seed = 1, .founders = voters, .make_fsm = [](std::size_t) {
+  AddsAVoter()
+      : cluster{{.seed = 1, .founders = 1, .make_fsm = [](std::size_t) {
                    return std::make_shared<AddingFsm>();
                  }}} {
     cluster.bootstrap_and_start();
     cluster.crash(kNewVoter, Crash::power);
     run();
     leader = cluster.leader().value_or(0);
-    calls.follow({.at = leader, .what = "add_voter of s3", .new_voter = added.id},
+    calls.follow({.at = leader, .what = "add_voter of s3"},
                  cluster.raft(leader)->add_voter(added, {}),
                  [this](const Result<LogIndex>& answer) { result = answer; });
   }
@@ -35,7 +35,7 @@ struct AddsAVoter {
 };
 
 TEST(OpenCalls, NameACallUntilItIsAnswered) {
-  AddsAVoter test{1};
+  AddsAVoter test;
   test.run();
   EXPECT_EQ(test.calls.count(), 1U);
   EXPECT_EQ(test.calls.describe(), "\n  add_voter of s3, called on s1 at 10s");
@@ -47,30 +47,13 @@ TEST(OpenCalls, NameACallUntilItIsAnswered) {
 }
 
 TEST(OpenCalls, ExpectNoAnswerFromACrashedProcess) {
-  AddsAVoter test{1};
+  AddsAVoter test;
   test.run();
   test.cluster.crash(test.leader, Crash::process);
   test.calls.server_crashed(test.leader);
   test.run();
   EXPECT_FALSE(test.result);
   EXPECT_EQ(test.calls.count(), 0U);
-}
-
-TEST(OpenCalls, ExpectNoVoteForALostMachineThatAMajorityWouldNeed) {
-  AddsAVoter test{1};
-  test.cluster.replace(kNewVoter);
-  test.run();
-  EXPECT_FALSE(test.result);
-  EXPECT_EQ(test.calls.count(), 0U);
-  EXPECT_EQ(test.calls.describe(), "");
-}
-
-TEST(OpenCalls, ExpectAVoteForALostMachineIfAMajorityAnswersWithoutIt) {
-  AddsAVoter test{2};
-  test.cluster.replace(kNewVoter);
-  EXPECT_EQ(test.calls.count(), 1U);
-  test.run();
-  EXPECT_TRUE(test.result && *test.result);
 }
 
 }  // namespace

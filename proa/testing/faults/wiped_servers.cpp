@@ -82,7 +82,7 @@ bool WipedServers::may_remove(std::size_t leader, std::size_t server) const {
 /// disks.
 bool WipedServers::is_forgotten(std::size_t server) const {
   const ServerShadow& shadow = cluster_.invariants().shadow(server);
-  if (shadow.corrupted || shadow.log.last() == LogIndex{}) return false;
+  if (shadow.log.last() == LogIndex{}) return false;
   const std::size_t leader = *cluster_.leader();
   const ServerShadow& leads = cluster_.invariants().shadow(leader);
   if (!leads.leading || leads.latest != leads.committed) return false;
@@ -93,7 +93,8 @@ bool WipedServers::is_forgotten(std::size_t server) const {
         at.runs && !at.log_in_flight && !at.hard_state_in_flight && !leads.latest.is_member(at.id);
     const bool may_lose_its_newest = !is_settled && at.log.last() < removal;
     const bool installs_one = at.runs && at.adopted < at.snapshot.index;
-    if (other != server && (may_lose_its_newest || installs_one || at.latest.has_vote(shadow.id)))
+    if (other != server &&
+        (at.may_lose || may_lose_its_newest || installs_one || at.latest.has_vote(shadow.id)))
       return false;
   }
   return true;

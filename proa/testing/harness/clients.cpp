@@ -59,10 +59,12 @@ Raft* Clients::believed_leader(std::size_t client) {
 AttemptId Clients::open(std::size_t client, bool is_read) {
   const std::size_t server = clients_[client].leader;
   const AttemptId attempt = requests_.new_attempt();
-  open_.emplace(attempt.value, Open{.client = client,
-                                    .server = server,
-                                    .incarnation = cluster_.incarnation(server),
-                                    .is_read = is_read});
+  open_.emplace(attempt.value,
+                Open{.client = client,
+                     .server = server,
+                     .incarnation = cluster_.incarnation(server),
+                     .is_read = is_read,
+                     .lacked_state = lacks_state(cluster_.invariants().shadow(server).repair)});
   cluster_.scheduler().after(options_.patience, kClientTag, [this, attempt] { give_up(attempt); });
   return attempt;
 }
@@ -137,6 +139,8 @@ void Clients::written(AttemptId attempt, Result<Applied> result) {
 void Clients::has_read(AttemptId attempt, std::uint64_t known_before, Result<ReadResult> result) {
   const Open open = open_.extract(attempt.value).mapped();
   if (result) {
+    Invariants& invariants = cluster_.invariants();
+    if (open.lacked_state) invariants.serves(invariants.shadow(open.server), "answers a read");
     requests_.has_read(known_before, *result);
     ++reads_;
     if (std::exchange(read_at_, open.server) != open.server) ++reads_after_leader_change_;

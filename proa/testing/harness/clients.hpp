@@ -71,7 +71,8 @@ class Clients {
     std::size_t server = 0;
     std::uint64_t incarnation = 0;
     bool is_read = false;
-    bool waited_for = true;  ///< the client has not given up
+    bool waited_for = true;     ///< the client has not given up
+    bool lacked_state = false;  ///< the server did, when it was asked
   };
 
   void next_round(std::size_t client);

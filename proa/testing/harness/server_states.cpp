@@ -15,6 +15,7 @@ bool all_equal(const SimCluster& cluster, LogIndex last_applied) {
     if (shadow.log.last() != invariants.shadow(*leader).log.last()) return false;
     if (shadow.commit != committed) return false;
     if (shadow.applied < last_applied) return false;
+    if (shadow.repair != Repair::none) return false;
   }
   return true;
 }
@@ -26,16 +27,19 @@ std::string describe_servers(const SimCluster& cluster) {
     text += "\n  " + shadow.id.value + ": log " + to_string(shadow.log.first()) + ".." +
             to_string(shadow.log.last()) + ", commit " + to_string(shadow.commit) + ", applied " +
             to_string(shadow.applied);
+    if (const auto floor = shadow.hard_state.repair_floor) text += ", lost " + to_string(*floor);
+    if (const auto floor = shadow.hard_state.torn_floor) text += ", torn " + to_string(*floor);
     const Raft* raft = cluster.raft(server);
     if (raft == nullptr) {
       text += ", down";
       continue;
     }
     const Status status = raft->status();
-    text += std::string(", ") + to_string(status.role) + " of term " + to_string(status.term) +
-            ", last " + to_string(status.last_log) + ", durable " +
-            to_string(status.durable_index) + ", applied " + to_string(status.applied_index) +
-            ", configuration of " + to_string(status.latest_configuration.index) + " " +
+    text += std::string(", ") + to_string(status.role) + ", repair " + to_string(status.repair) +
+            ", term " + to_string(status.term) + ", last " + to_string(status.last_log) +
+            ", durable " + to_string(status.durable_index) + ", applied " +
+            to_string(status.applied_index) + ", configuration of " +
+            to_string(status.latest_configuration.index) + " " +
             to_string(status.latest_configuration.configuration);
   }
   return text;

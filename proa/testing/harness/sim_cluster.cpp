@@ -253,9 +253,10 @@ void SimCluster::open_stores(std::size_t server, Process& process) {
       crashed_.push_back(server);
     });
     process.runtime->set_disk_cost([files = process.files.get()] { return files->take_cost(); });
-    process.wal = std::make_shared<Wal>(
-        process.files, kLogDirectory,
-        WalOptions{.segment_bytes = options_.segment_bytes, .seed = process.runtime->seed()});
+    process.wal = std::make_shared<Wal>(process.files, kLogDirectory,
+                                        WalOptions{.segment_bytes = options_.segment_bytes,
+                                                   .seed = process.runtime->seed(),
+                                                   .repairs_if_missing = true});
     logs = process.wal;
     stable = std::make_shared<FileStableStore>(process.files, kStableFile);
     snapshots = std::make_shared<FileSnapshotStore>(process.files, kSnapshotDirectory,
@@ -299,6 +300,7 @@ void SimCluster::launch(std::size_t server, std::optional<std::uint64_t> crash_a
   if (options_.adjust_config) options_.adjust_config(server, config);
   machine.config = config;
   invariants_->set_apply_before_sync(server, config.apply_before_sync);
+  invariants_->set_level(server, config.level);
   const std::uint64_t lost_before = invariants_->counters().writes_lost;
   CoreProbe::Hooks hooks{
       .stepped = [this] { notice_leader(); },
@@ -373,6 +375,7 @@ bool SimCluster::run_recovery(std::size_t server, std::optional<RecoveryCrash> c
   if (crash && process->files != nullptr) process->files->crash_after(crash->operations);
   Config config = options_.config;
   config.local_id = servers_[server].id;
+  if (options_.adjust_config) options_.adjust_config(server, config);
   const Stores stores{
       .logs = *process->logs, .stable = *process->stable, .snapshots = *process->snapshots};
   CheckedFsm fsm{process->fsm, invariants_, server};

@@ -75,7 +75,7 @@ ActiveFault SimCluster::active_fault(std::size_t server) {
   const ServerShadow& shadow = invariants_->shadow(server);
   const SimDisk& disk = *machine.disk;
   if (machine.process == nullptr) return ActiveFault::no_fault;
-  if (shadow.corrupted) return ActiveFault::corrupted_disk;
+  if (shadow.may_lose) return ActiveFault::corrupted_disk;
   if (disk.has_fault_due() || disk.options().capacity_bytes < options_.disk.capacity_bytes) {
     return ActiveFault::failing_disk;
   }

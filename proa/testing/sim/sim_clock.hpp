@@ -6,6 +6,8 @@
 
 namespace proa::testing {
 
+inline constexpr std::int64_t kWallClockStart = 1767225600;  // 2026-01-01T00:00:00Z
+
 /// The clocks of one machine, relative to simulated time. The monotonic clock may begin at any
 /// value and run fast or slow, but never steps. The wall clock may step.
 struct SimClock {

@@ -128,6 +128,8 @@ bool touches(const SimDirectory::Change& change, const std::vector<std::string>&
   });
 }
 
+std::string last_name_of(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+
 }  // namespace
 
 SimDisk::SimDisk(SimDiskOptions options, Choices choices)
@@ -151,6 +153,7 @@ std::uint64_t SimDisk::fingerprint() const {
 
 PowerCutReport SimDisk::cut_power() {
   PowerCutReport report;
+  if (!options_.tears) lose_everything_unsynced();
   random_.begin("power cut");
   decide(*root_, report);
   locks_.clear();
@@ -280,21 +283,34 @@ void SimDisk::write_all_back(SimInode& inode) const {
   }
 }
 
-std::shared_ptr<SimInode> SimDisk::find(const std::string& path) const {
-  const SimDirectory* directory = root_.get();
-  std::size_t begin = 0;
-  while (true) {
-    const std::size_t slash = path.find('/', begin);
-    const std::string name = path.substr(begin, slash - begin);
-    if (!name.empty()) {
-      const auto found = directory->cache.find(name);
-      if (found == directory->cache.end()) return nullptr;
-      if (found->second.file != nullptr) return found->second.file;
-      directory = found->second.directory.get();
-    }
-    if (slash == std::string::npos) return nullptr;
-    begin = slash + 1;
+SimDirectory* SimDisk::parent_of(const std::string& path) const {
+  SimDirectory* directory = root_.get();
+  for (std::size_t begin = 0, slash = path.find('/'); slash != std::string::npos;
+       begin = slash + 1, slash = path.find('/', begin)) {
+    if (slash == begin) continue;
+    const auto found = directory->cache.find(path.substr(begin, slash - begin));
+    if (found == directory->cache.end() || found->second.directory == nullptr) return nullptr;
+    directory = found->second.directory.get();
   }
+  return directory;
+}
+
+std::shared_ptr<SimInode> SimDisk::find(const std::string& path) const {
+  const SimDirectory* directory = parent_of(path);
+  if (directory == nullptr) return nullptr;
+  const auto found = directory->cache.find(last_name_of(path));
+  return found == directory->cache.end() ? nullptr : found->second.file;
+}
+
+bool SimDisk::lose(const std::string& path) {
+  SimDirectory* directory = parent_of(path);
+  const std::string name = last_name_of(path);
+  if (directory == nullptr || directory->cache.erase(name) == 0) return false;
+  directory->medium.erase(name);
+  for (SimDirectory::Change& change : directory->pending) {
+    if (change.to == name) change.to.clear();
+  }
+  return true;
 }
 
 bool SimDisk::flip_bit(const std::string& path, std::uint64_t offset, std::uint32_t bit) {
@@ -308,50 +324,23 @@ bool SimDisk::flip_bit(const std::string& path, std::uint64_t offset, std::uint3
 bool SimDisk::damage(const std::string& path, std::uint64_t offset, ByteView bytes) {
   const auto file = find(path);
   if (file == nullptr || offset + bytes.size() > file->cache.size()) return false;
-  std::vector<std::byte> before = file->cache.copy(offset, offset + bytes.size());
-  if (equal(bytes, before)) return false;
+  if (equal(bytes, file->cache.copy(offset, offset + bytes.size()))) return false;
   file->cache.write(offset, bytes);
   const std::uint64_t there = std::min<std::uint64_t>(
       bytes.size(), file->medium.size() - std::min(file->medium.size(), offset));
   file->medium.write(offset, bytes.first(there));
-  damages_.push_back({.file = file,
-                      .path = path,
-                      .offset = offset,
-                      .bytes = {bytes.begin(), bytes.end()},
-                      .before = std::move(before)});
+  damages_.push_back(
+      {.file = file, .path = path, .offset = offset, .bytes = {bytes.begin(), bytes.end()}});
   return true;
 }
 
-bool SimDisk::is_in(const Damage& damage, const SharedContent& content) {
-  const std::uint64_t end = damage.offset + damage.bytes.size();
-  return end <= content.size() && content.copy(damage.offset, end) == damage.bytes;
-}
-
-bool SimDisk::is_there(const Damage& damage) {
-  const auto file = damage.file.lock();
-  return file != nullptr && is_in(damage, file->medium);
-}
-
 bool SimDisk::is_damaged() const {
-  return std::ranges::any_of(
-      damages_, [](const Damage& damage) { return !damage.is_aside && is_there(damage); });
-}
-
-void SimDisk::set_damage_aside() {
-  std::erase_if(damages_, [](const Damage& damage) { return !is_there(damage); });
-  for (Damage& damage : damages_)
-    damage.is_aside = true;
-}
-
-void SimDisk::undo_damage() {
-  std::ranges::reverse(damages_);  // later damage may cover earlier damage
-  for (const Damage& damage : std::exchange(damages_, {})) {
-    if (!is_there(damage)) continue;
+  return std::ranges::any_of(damages_, [this](const Damage& damage) {
     const auto file = damage.file.lock();
-    if (find(damage.path) != file) continue;  // recycled: new content may equal the damage
-    file->medium.write(damage.offset, damage.before);
-    if (is_in(damage, file->cache)) file->cache.write(damage.offset, damage.before);
-  }
+    const std::uint64_t end = damage.offset + damage.bytes.size();
+    return file != nullptr && find(damage.path) == file && end <= file->medium.size() &&
+           file->medium.copy(damage.offset, end) == damage.bytes;
+  });
 }
 
 void SimDisk::for_each_file(

@@ -82,6 +82,7 @@ struct SimDiskOptions {
   /// Keeps overwritten content of the medium, for stale reads.
   bool keeps_older = false;
   bool reserves = true;  ///< File::reserve sets space aside
+  bool tears = true;     ///< false: no part of an interrupted write survives a crash
 };
 
 /// A fault at one of the operations that change the disk. They are counted from 1 for each
@@ -127,12 +128,12 @@ class SimDisk {
   bool flip_bit(const std::string& path, std::uint64_t offset, std::uint32_t bit);
   /// Overwrites bytes in the same way. False: the file is shorter, or has these bytes already.
   bool damage(const std::string& path, std::uint64_t offset, ByteView bytes);
-  /// The medium still holds damaged content that was neither overwritten nor removed.
+  /// Removes a file, or a folder with its content, on the medium too. Open files stay usable.
+  /// False: there is none.
+  bool lose(const std::string& path);
+  /// The medium still holds damaged content that was neither overwritten, renamed nor removed.
   bool is_damaged() const;
-  /// Restores the content that is still damaged, as from a backup.
-  void undo_damage();
-  void forget_damage() { damages_.clear(); }  ///< is_damaged() and undo_damage() ignore it then
-  void set_damage_aside();                    ///< only is_damaged() ignores it then
+  void forget_damage() { damages_.clear(); }  ///< is_damaged() ignores it then
   /// Visits the files in the page cache, by path.
   void for_each_file(
       const std::function<void(const std::string& path, const SimInode& file)>& visit) const;
@@ -174,6 +175,7 @@ class SimDisk {
     if (on_fault_) on_fault_(kind);
   }
 
+  SimDirectory* parent_of(const std::string& path) const;
   std::shared_ptr<SimInode> find(const std::string& path) const;
 
   enum class Fate { survives, vanishes, torn };
@@ -203,11 +205,7 @@ class SimDisk {
     std::string path = {};
     std::uint64_t offset = 0;
     std::vector<std::byte> bytes = {};
-    std::vector<std::byte> before = {};
-    bool is_aside = false;
   };
-  static bool is_in(const Damage& damage, const SharedContent& content);
-  static bool is_there(const Damage& damage);
   std::vector<Damage> damages_;
 };
 

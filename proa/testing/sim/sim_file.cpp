@@ -38,7 +38,8 @@ Result<void> SimFile::write_at(std::uint64_t offset, std::span<const ByteView> p
   const bool was_alive = !system_.crashed();
   const std::uint64_t bytes = total_bytes(pieces);
   if (auto begun = system_.begin_change("write", path_, bytes); !begun) {
-    if (was_alive && system_.crashed()) write_until_crash(offset, pieces);
+    if (was_alive && system_.crashed() && system_.options().tears)
+      write_until_crash(offset, pieces);
     return begun;
   }
   PROA_TRY(check_space("write", offset + bytes));
@@ -49,6 +50,8 @@ Result<void> SimFile::write_at(std::uint64_t offset, std::span<const ByteView> p
   system_.charge(Duration{static_cast<std::int64_t>(bytes) / kBytesPerNanosecond});
   return {};
 }
+
+std::optional<bool> SimFile::is_at_path() const { return system_.disk_->find(path_) == inode_; }
 
 Result<void> SimFile::check_space(const char* what, std::uint64_t end) const {
   const std::uint64_t growth = end - std::min<std::uint64_t>(end, inode_->cache.size());

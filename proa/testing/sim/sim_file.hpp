@@ -20,6 +20,7 @@ class SimFile final : public File {
   Result<bool> reserve(std::uint64_t size) override;
   Result<std::uint64_t> size() const override;
   const std::string& path() const override { return path_; }
+  std::optional<bool> is_at_path() const override;
   void free_if_removed() override;
 
  private:

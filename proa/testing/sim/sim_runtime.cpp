@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kHandlersPerTurn = 256;
 constexpr std::uint32_t kWakeTag = 1;
-constexpr std::int64_t kWallClockStart = 1767225600;  // 2026-01-01T00:00:00Z
+
 constexpr std::int64_t kNanosecondsPerSecond = 1'000'000'000;
 
 }  // namespace

@@ -41,6 +41,8 @@ class CoreProbe final : public driver::Probe {
         .last = view.last_log.index,
         .catch_up_to = view.catch_up_to,
         .cluster = view.cluster,
+        .snapshot_term = view.snapshot.term,
+        .repair = view.repair,
     };
     if (revision_ != view.configurations_revision) {
       revision_ = view.configurations_revision;

@@ -65,7 +65,7 @@ struct ThreeServers : ::testing::Test {
     write(server, {.restart_after = last});
   }
   void opened(std::size_t server, const ShadowLog& log) {
-    invariants.log_opened(server, {.first = log.first(), .last = log.last()}, log);
+    invariants.log_opened(server, {.entries = {.first = log.first(), .last = log.last()}}, log);
   }
   /// The broken rule, or "good".
   std::string verdict() const {
