@@ -13,8 +13,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kBreakNoticedWithin = 2s;
-/// A removal waits this long for the promotion of a server that does not answer.
-constexpr Duration kChangeWaitMax = 45s;
+/// add_voter waits this long for a server that does not answer.
+constexpr Duration kChangeWaitMax = 25s;
 constexpr Duration kSlice = 100ms;
 constexpr int kElectionTimeoutsToSettle = 40;
 constexpr std::uint64_t kCommandsAfterFaults = 10;
