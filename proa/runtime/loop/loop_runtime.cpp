@@ -77,8 +77,7 @@ std::uint64_t LoopRuntime::seed() { return system_seed(); }
 std::shared_ptr<Logger> LoopRuntime::logger() const {
   if (has_logger_) return context_.logger;
   Result<std::shared_ptr<Logger>> to_stderr = make_logger({.level = LogLevel::warn});
-  PROA_ASSERT(to_stderr.has_value());  // only opening a file fails
-  return *std::move(to_stderr);
+  return to_stderr ? *std::move(to_stderr) : nullptr;  // no thread could be started for it
 }
 
 std::unique_ptr<LaneExecutor> LoopRuntime::make_lane(Lane lane) {
