@@ -125,6 +125,8 @@ TEST_P(WithoutFaults, ALeaderThatLeavesRefusesItsOwnWaitingCommandsAtOnce) {
     const std::size_t leader = wait_for_leader();
     code == Errc::shutdown ? expect_success(raft(leader).shutdown())
                            : expect_success(raft(leader).remove_server(server(leader).id, {}));
+    if (code == Errc::not_leader)
+      run_until([&] { return !is_member(status(leader), server(leader)); });
     run_for(1ms);
     const auto command = watch(raft(leader).apply(bytes_of(std::int64_t{1})));
     run_for(500ms);
