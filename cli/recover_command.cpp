@@ -129,6 +129,10 @@ Exit refuse_unless_stopped(const std::vector<Server>& servers, const Configurati
 }
 
 void warn_of_mistakes(const server::Recovery& recovery, const Configuration& members) {
+  if (recovery.is_under_repair())
+    warn(
+        "this data is under repair after damage, and may lack acknowledged writes; prefer another "
+        "server");
   for (const std::string& why : recovery.unlisted_snapshots())
     warn("a snapshot is not used: " + why);
   for (const Server& server : members.servers) {

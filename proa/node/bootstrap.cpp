@@ -8,9 +8,8 @@ namespace proa {
 Result<bool> has_existing_state(Stores stores) {
   PROA_TRY(stores.stable.open());
   PROA_TRY(const HardState hard_state, driver::load_hard_state(stores.stable));
-  PROA_TRY(const std::optional<SharedBytes> begun, stores.stable.get(driver::kLogBegunKey));
-  const bool has_run =
-      Term{1} < hard_state.term || hard_state.vote || hard_state.repair_floor || begun;
+  PROA_TRY(const bool had_log, driver::had_log(stores.stable));
+  const bool has_run = Term{1} < hard_state.term || hard_state.vote || had_log;
   const Result<LogSummary> log = stores.logs.open();
   // Raft::create repairs a damaged log, or reports it.
   if (!log && !(has_run && log.error().code == Errc::corrupt)) return fail(log.error());

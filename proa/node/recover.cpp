@@ -137,6 +137,7 @@ Result<void> recover_cluster_with_nonce(const Config& config, Fsm& fsm, Stores s
                    "probably a wrong data directory");
   }
   PROA_TRY(driver::check_server_id(stores.stable, config.local_id));
+  PROA_TRY(claim_storage(guarded, stores.stable));
   PROA_TRY(const LogSummary log, stores.logs.open());
   PROA_TRY(core::check(log));
   PROA_TRY(driver::check_log(stores.stable, log));

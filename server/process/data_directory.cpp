@@ -1,8 +1,5 @@
 #include "server/process/data_directory.hpp"
 
-#include <sys/stat.h>
-
-#include <cerrno>
 #include <filesystem>
 
 #include "proa/driver/log/hard_state.hpp"
@@ -44,12 +41,8 @@ Result<std::shared_ptr<DataDirectory>> DataDirectory::open(const Settings& setti
   return directory;
 }
 
-bool DataDirectory::is_lost() {
-  struct stat facts = {};
-  if (::stat((path_ + "/stable").c_str(), &facts) != 0)
-    return stable_inode_ != 0 && (errno == ENOENT || errno == ENOTDIR);
-  if (stable_inode_ == 0) stable_inode_ = facts.st_ino;
-  return facts.st_ino != stable_inode_;
+bool DataDirectory::is_lost() const {
+  return storage_.logs->is_in_place() == false || storage_.stable->is_in_place() == false;
 }
 
 Result<void> DataDirectory::prepare_for_log_file(const Settings& settings) {

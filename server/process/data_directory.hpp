@@ -35,9 +35,7 @@ class DataDirectory final : public founding::BootstrapStore {
   const Identity& identity() const { return identity_; }
   const Storage& storage() const { return storage_; }
   bool is_fresh() const { return is_fresh_; }  ///< it has no log, term, vote or snapshot
-  /// The path leads to another file `stable` than at the first call, or to none. Call it while
-  /// Raft runs.
-  bool is_lost();
+  bool is_lost() const;  ///< see LogStore::is_in_place; call it while Raft runs
   /// The first entry of the log, if a bootstrap persisted it but did not finish.
   const std::optional<founding::Foundation>& pending() const { return pending_; }
 
@@ -63,7 +61,6 @@ class DataDirectory final : public founding::BootstrapStore {
   std::shared_ptr<FileSystem> files_;
   std::string path_;
   Storage storage_ = {};
-  std::uint64_t stable_inode_ = 0;  ///< not reused while the file is open
   Identity identity_ = {};
   bool is_fresh_ = true;
   std::optional<founding::Foundation> pending_ = {};

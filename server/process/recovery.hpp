@@ -28,6 +28,7 @@ class Recovery {
   const Configuration& members() const { return stored_.members; }  ///< as this server knows them
   /// As members(), but those before an earlier recovery if its cluster has had no leader yet.
   const Configuration& former_members() const { return former_; }
+  bool is_under_repair() const { return stored_.is_under_repair; }
   /// See SnapshotStore::unlisted.
   const std::vector<std::string>& unlisted_snapshots() const { return stored_.unlisted_snapshots; }
 

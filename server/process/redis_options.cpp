@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/process/memory.hpp"
 #include "server/process/version.hpp"
 
 namespace proa::server {
@@ -19,7 +20,7 @@ RedisServerOptions redis_options(const Settings& settings, std::size_t clients_m
   return {.clients_max = clients_max,
           .version = kVersion,
           .logger = std::move(logger),
-          .memory_max = settings.memory_limit.value_or(0),
+          .memory_max = memory_limits(settings.memory_limit).data,
           .idle_max = settings.client_idle,
           .access = access_of(settings)};
 }

@@ -5,6 +5,7 @@
 
 #include "proa/transport/net_transport.hpp"
 #include "server/admin/call_kinds.hpp"
+#include "server/process/memory.hpp"
 #include "server/process/redis_options.hpp"
 #include "server/process/startup_replica.hpp"
 #include "server/process/version.hpp"
@@ -131,7 +132,7 @@ ServerInfo ServerProcess::info() const {
           .cluster = to_string(settings_.cluster),
           .client_address = ports_.clients->local_address().value,
           .logs = data_->storage().logs,
-          .is_data_lost = [this] { return was_data_lost_; }};
+          .is_data_lost = [this] { return data_->is_lost(); }};
 }
 
 /// Errors: invalid_config, for settings out of their bounds.
@@ -149,7 +150,6 @@ Result<Config> ServerProcess::raft_config() const {
   config.shutdown_snapshot_wait = settings_.stop_limit / 4;  // the clients get half
   config.apply_before_sync = true;
   config.logger = logger_;
-  forward_writes(config);
   if (http_ != nullptr) config.metrics = http_->metrics();
   PROA_TRY(validate(config));
   return config;
@@ -201,11 +201,15 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   const Storage& storage = data_->storage();
   disk_bytes_ = storage.logs->disk_bytes();
   failed_ = std::make_shared<Fn<void(Error)>>(std::move(failed));
+  const MemoryLimits limits = memory_limits(settings_.memory_limit);
   store_ = std::make_shared<kv::Store>(
       [weak = std::weak_ptr{runtime_}, on_failure = failed_](Error why) {
         if (const auto runtime = weak.lock())
           runtime->loop().post([on_failure, why = std::move(why)] { (*on_failure)(why); });
-      });
+      },
+      limits.capacity);
+  const auto memory = std::make_shared<MemoryBudget>(store_, limits);
+  forward_writes(config, memory);
   const std::shared_ptr<CallPort> calls = calls_->port();
   auto transport = std::make_shared<NetTransport>(
       runtime_, peers_->raft(),
@@ -234,7 +238,8 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
                                   .raft = raft_.get(),
                                   .store = store_,
                                   .self = config.local_id,
-                                  .calls = calls});
+                                  .calls = calls,
+                                  .memory = memory});
   replica_->serve(*calls_);
   redis_->set_replica(replica_);
   if (http_ == nullptr) return {};
@@ -265,26 +270,14 @@ void ServerProcess::when_caught_up(Fn<void()> done) {
       });
 }
 
-/// A server whose directory is gone goes on: it may have the last copy of the data. A compaction
-/// would stop it, or rename the files of another directory.
 void ServerProcess::follow_data() {
-  const bool is_lost = data_->is_lost();
-  if (!std::exchange(was_data_lost_, is_lost) && is_lost) {
-    logger_->log(LogLevel::error,
-                 "the data directory " + settings_.data +
-                     " was deleted, moved or replaced, so the next start would lack acknowledged "
-                     "writes; take a backup now, then replace this server");
-  }
-  if (http_ != nullptr) http_->metrics()->set_gauge(kDataLost, is_lost ? 1 : 0, {});
+  if (http_ != nullptr) http_->metrics()->set_gauge(kDataLost, data_->is_lost() ? 1 : 0, {});
   const ReloadableConfig before = raft_->reloadable_config();
   ReloadableConfig config = before;
   const kv::Store::AppliedCounts applied =
       since_snapshot_.count(raft_->status().snapshot.index, store_->applied_counts());
   set_snapshot_thresholds(config, settings_,
                           {.data = store_->bytes(), .disk = disk_bytes_, .applied = applied});
-  config.trailing_logs = settings_.trailing;
-  if (is_lost)
-    config.trailing_logs = config.snapshot_threshold = config.snapshot_threshold_bytes = UINT64_MAX;
   // It fails if Raft stops or is busy. The next check tries again.
   if (config != before) (void)raft_->reload(config);
   compare_clock();

@@ -93,7 +93,6 @@ class ServerProcess {
   Fn<void()> stopped_ = {};  ///< of stop(); used on the loop
   TimerId stop_timer_ = {};
   TimerId data_timer_ = {};
-  bool was_data_lost_ = false;
   bool is_clock_behind_ = false;  ///< the time of the log is later than the clock
 };
 
