@@ -40,7 +40,8 @@ struct TlsOptions {
   Configuration listed = {};
   /// False: for a port for clients, which show no certificate. `ca_file` is not read.
   bool asks_for_certificate = true;
-  /// Accepted connections whose handshake is not complete; beyond it the oldest is closed.
+  /// Accepted connections whose handshake is not complete; beyond it the oldest is closed. For
+  /// clients, only those count that have sent nothing.
   std::size_t handshakes_max = 64;
 };
 

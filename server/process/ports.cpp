@@ -18,7 +18,7 @@ constexpr std::size_t kClientsMax = 10'000;
 constexpr std::size_t kReservedFiles = 256;
 /// Connections beyond clients_max that are told so before they are closed.
 constexpr std::size_t kRefusedMax = 32;
-constexpr std::size_t kHandshakesMax = 1024;     ///< of clients with TLS
+constexpr std::size_t kHandshakesMax = 1024;     ///< see TlsOptions::handshakes_max
 constexpr std::size_t kAcceptsPerTurnMax = 256;  ///< of clients
 /// More than all of these: a long log needs one file for each segment.
 constexpr rlim_t kFilesWanted = 65'536;
@@ -62,7 +62,7 @@ Result<TcpPort> open_for_servers(const Settings& settings,
   return open_server_port(runtime, options);
 }
 
-/// Connections in their handshake have places of their own, so silent ones keep no client out.
+/// With TLS, connections that have sent nothing have places of their own, and keep no client out.
 Result<TcpPort> open_for_clients(const Settings& settings,
                                  const std::shared_ptr<AsioRuntime>& runtime, Ports& ports) {
   const std::size_t handshakes_max =

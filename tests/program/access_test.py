@@ -7,7 +7,7 @@ import socket
 import ssl
 import threading
 
-from harness import CANNOT_CONNECT, OK, PROGRAM, USAGE, ProgramTest, main, until_answered
+from harness import CANNOT_CONNECT, OK, USAGE, ProgramTest, main, until_answered
 from servers import WAIT, Process, RedisError, ask, free_ports
 
 
@@ -113,12 +113,16 @@ class PortForServers(AccessTest):
 
 
 class OtherPorts(AccessTest):
-    def encrypted(self, cluster):
-        client = cluster.client("n1")
+    def begin_handshake(self, client):
         context = ssl.create_default_context(cafile=self.made / "ca.crt")
         client.file.close()
-        client.socket = context.wrap_socket(client.socket, server_hostname="localhost")
+        client.socket = context.wrap_socket(client.socket, server_hostname="localhost",
+                                            do_handshake_on_connect=False)
         client.file = client.socket.makefile("rb")
+        client.socket.setblocking(False)
+        with contextlib.suppress(ssl.SSLWantReadError):
+            client.socket.do_handshake()
+        client.socket.settimeout(WAIT)
         return client
 
     def test_clients_use_tls_without_a_certificate_also_beside_silent_connections(self):
@@ -132,7 +136,9 @@ class OtherPorts(AccessTest):
         port = cluster.member("n1").clients
         for _ in range(400):  # more than there are places for clients
             self.enterContext(socket.create_connection(("127.0.0.1", port), timeout=WAIT))
-        client = self.encrypted(cluster)
+        clients = [self.begin_handshake(cluster.client("n1")) for _ in range(150)]
+        for client in clients:
+            self.assertEqual(client("PING"), "PONG")
         value = "x" * (3 << 20)
         self.assertEqual(until_answered(client, "SET", "k", value), "OK")
         self.assertTrue(client.pipeline([("GET", "k"), ("QUIT",)]) == [value, "OK"])

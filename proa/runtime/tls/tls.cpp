@@ -163,6 +163,7 @@ class TlsStreamLayer final : public StreamLayer {
   }
 
  private:
+  void make_room();
   void accept(std::unique_ptr<Stream> stream);
   void finish(std::uint64_t number, const std::string& remote,
               Result<std::unique_ptr<TlsStream>> stream);
@@ -225,9 +226,18 @@ std::unique_ptr<Dialing> TlsStreamLayer::dial(const ServerAddress& address, Dura
                                       parts_->options.is_optional ? Dialed{pass_on} : Dialed{});
 }
 
+/// Thousands of clients may connect at once, so of these only a silent one is closed.
+void TlsStreamLayer::make_room() {
+  const std::size_t most = parts_->options.handshakes_max;
+  if (parts_->options.asks_for_certificate) {
+    if (!accepting_.empty() && accepting_.size() >= most) accepting_.erase(accepting_.begin());
+  } else if (const auto old = accepting_.find(arrived_ - most); old != accepting_.end()) {
+    if (old->second->is_silent()) accepting_.erase(old);
+  }
+}
+
 void TlsStreamLayer::accept(std::unique_ptr<Stream> stream) {
-  if (!accepting_.empty() && accepting_.size() >= parts_->options.handshakes_max)
-    accepting_.erase(accepting_.begin());
+  make_room();
   const std::uint64_t number = arrived_++;
   const std::string remote = stream->remote();
   TlsExpectation expected{.name = parts_->options.server_name};

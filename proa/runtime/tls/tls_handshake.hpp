@@ -20,6 +20,8 @@ class TlsHandshake {
   TlsHandshake(const TlsHandshake&) = delete;
   TlsHandshake& operator=(const TlsHandshake&) = delete;
 
+  bool is_silent() { return stream_->is_silent(); }
+
  private:
   void finish(Result<void> result);
 

@@ -51,6 +51,13 @@ void TlsStream::continue_handshake() {
             failure().detail + " during the TLS handshake; does it use TLS?"));
 }
 
+bool TlsStream::is_silent() {
+  if (has_received_) return false;
+  receive();
+  notify_later();
+  return !has_received_;
+}
+
 void TlsStream::end(std::string why) {
   engine_->fail_with(std::move(why));
   watch();

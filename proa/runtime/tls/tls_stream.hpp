@@ -34,6 +34,7 @@ class TlsStream final : public Stream {
   /// Verifies the other side's certificate. `done` runs once, after this call, and may destroy the
   /// stream. It must have succeeded before the stream is used.
   void handshake(Fn<void(Result<void>)> done);
+  bool is_silent();  ///< during the handshake: no byte has arrived
   void queue_steps_in(std::weak_ptr<HandshakeQueue> steps) { steps_ = std::move(steps); }
 
   const CertifiedNames& other_side() const { return engine_->other_side(); }
