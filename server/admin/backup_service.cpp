@@ -14,6 +14,8 @@ namespace {
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 /// A backup or an upload whose client is gone is dropped after this time without a piece.
 constexpr std::chrono::seconds kPauseMax{60};
+/// More entries than a cluster appends while the leader checks a backup.
+constexpr std::uint64_t kIndexesDuringCheckMax = 1'000'000'000;
 
 Failure replaced(const char* what) {
   return refused(Errc::busy, std::string{"another "} + what +
@@ -69,6 +71,14 @@ class PiecesSink final : public SnapshotSink {
   std::string id_ = {};
 };
 
+Failure too_large(std::uint64_t bytes_max) {
+  return refused(Errc::invalid_config,
+                 "the backup needs more than the " + std::to_string(bytes_max) +
+                     " bytes of memory that the leader has for it, and no data has changed; raise "
+                     "--memory-limit on all servers, give them more memory, or delete the present "
+                     "keys first");
+}
+
 Failure unreadable(const Error& why) {
   const bool is_newer = why.code == Errc::unsupported_protocol;
   return refused(is_newer ? Errc::unsupported_by_leader : Errc::corrupt,
@@ -81,10 +91,12 @@ Failure unreadable(const Error& why) {
 }  // namespace
 
 BackupService::BackupService(std::shared_ptr<Runtime> runtime, Raft& raft,
-                             std::shared_ptr<SnapshotStore> snapshots)
+                             std::shared_ptr<SnapshotStore> snapshots,
+                             std::function<std::uint64_t()> bytes_max)
     : runtime_(std::move(runtime)),
       raft_(raft),
       snapshots_(std::move(snapshots)),
+      bytes_max_(std::move(bytes_max)),
       lane_(runtime_->make_lane(Lane::snapshot)) {}
 
 void BackupService::serve(CallServer& server) {
@@ -262,7 +274,12 @@ Result<SharedBytes> BackupService::begin_upload(const SharedBytes& body, bool re
   meta.last.index = {reader.u64()};
   meta.size = reader.u64();
   PROA_TRY(reader.finish("a call to restore a backup"));
-  upload_ = {.id = ++last_id_, .meta = std::move(meta), .resets_time = resets_time};
+  const std::uint64_t bytes_max = bytes_max_ ? bytes_max_() : UINT64_MAX;
+  if (meta.size > bytes_max) return too_large(bytes_max);
+  upload_ = {.id = ++last_id_,
+             .meta = std::move(meta),
+             .bytes_max = bytes_max,
+             .resets_time = resets_time};
   drop_upload_later();
   return CallWriter{}.u64(upload_.id).take();
 }
@@ -289,13 +306,15 @@ void BackupService::add_to_upload(const SharedBytes& body, CallRespond respond) 
   check_and_restore(std::exchange(upload_, {}), std::move(respond));
 }
 
-/// Checks the state by a restore into a store of its own. Blocking.
+/// Checks the state by a restore into a store of its own, and writes it again with all keys changed
+/// at the index of `meta`. Blocking.
 Result<void> BackupService::Upload::prepare(WallTime now) {
-  kv::Store store;
-  PiecesSource source{resets_time ? std::move(pieces) : pieces};
-  const Result<std::int64_t> read = store.restore_at(source, kv::unix_time(now));
+  kv::Store store{{}, bytes_max};
+  PiecesSource source{std::move(pieces)};
+  const Result<std::int64_t> read =
+      store.restore_at(source, resets_time ? kv::unix_time(now) : kv::kClockMax, meta.last.index);
+  if (!read && read.error().code == Errc::invalid_config) return too_large(bytes_max);
   if (!read) return unreadable(read.error());
-  if (!resets_time) return {};
   milliseconds_back = static_cast<std::uint64_t>(*read);
   PROA_TRY(const std::unique_ptr<Fsm::Snapshot> moved, store.snapshot());
   PiecesSink sink;
@@ -307,6 +326,11 @@ Result<void> BackupService::Upload::prepare(WallTime now) {
 
 // A refusal within Raft::restore would copy all data, and a crash meanwhile would cost this server.
 void BackupService::check_and_restore(Upload whole, CallRespond respond) {
+  // Each WATCH from before the restore has a version below this index, and fails. Raft::restore
+  // goes on above it, and refuses one that is out of range.
+  std::uint64_t& index = whole.meta.last.index.value;
+  index = std::max(index, raft_.status().last_log.index.value);
+  index += std::min(kIndexesDuringCheckMax, UINT64_MAX - index);
   lane_->post([weak = weak_from_this(), runtime = runtime_, now = runtime_->wall_clock(),
                whole = std::move(whole), respond = std::move(respond)]() mutable {
     Result<void> checked = whole.prepare(now);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -17,8 +19,10 @@ namespace proa::server {
 class BackupService : public std::enable_shared_from_this<BackupService> {
  public:
   /// `raft` must outlive the service and its calls.
+  /// @param bytes_max  the memory that is left for a restored backup; absent: no limit
   BackupService(std::shared_ptr<Runtime> runtime, Raft& raft,
-                std::shared_ptr<SnapshotStore> snapshots);
+                std::shared_ptr<SnapshotStore> snapshots,
+                std::function<std::uint64_t()> bytes_max = {});
 
   void serve(CallServer& server);
 
@@ -33,6 +37,7 @@ class BackupService : public std::enable_shared_from_this<BackupService> {
   struct Upload {
     std::uint64_t id = 0;
     SnapshotMeta meta = {};
+    std::uint64_t bytes_max = 0;  ///< for the backup, and for its keys
     std::uint64_t received = 0;
     std::vector<SharedBytes> pieces = {};
     bool resets_time = false;
@@ -59,6 +64,7 @@ class BackupService : public std::enable_shared_from_this<BackupService> {
   std::shared_ptr<Runtime> runtime_;
   Raft& raft_;
   std::shared_ptr<SnapshotStore> snapshots_;
+  std::function<std::uint64_t()> bytes_max_;
   std::shared_ptr<Backup> backup_ = {};
   TimerId backup_timer_ = {};
   Upload upload_ = {};

@@ -65,7 +65,8 @@ testing::SimClusterOptions options(const std::shared_ptr<OneSnapshot>& snapshots
   options.config.forward_to_leader = true;  // for ProcessParts::call_server
   options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
   options.make_service = [snapshots](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
-    const auto service = std::make_shared<BackupService>(parts.runtime, *parts.raft, snapshots);
+    const auto service = std::make_shared<BackupService>(parts.runtime, *parts.raft, snapshots,
+                                                         [] { return kPieceBytes; });
     Fn<void()> start = [&] {
       service->serve(*parts.call_server);
       PROA_ASSERT(parts.call_server->start().has_value());
@@ -144,6 +145,16 @@ TEST_F(RunningBackup, MayTakeLongerThanAMinute) {
     ASSERT_TRUE(cluster.run_for(50s));
     EXPECT_EQ(next_piece().value(), kPieceBytes);
   }
+}
+
+TEST_F(RunningBackup, ARestoreThatDoesNotFitIntoMemoryIsRefusedBeforeItsFirstPiece) {
+  const auto begin_with = [this](std::uint64_t bytes) {
+    return call(CallKind::restore, CallWriter{}.u64(1).u64(1).u64(bytes).take());
+  };
+  EXPECT_TRUE(begin_with(kPieceBytes));
+  const Result<SharedBytes> begun = begin_with(kPieceBytes + 1);
+  ASSERT_FALSE(begun);
+  EXPECT_THAT(begun.error().detail, ::testing::HasSubstr("raise --memory-limit"));
 }
 
 // The snapshot could be that of a restore, which the next leader lacks.

@@ -23,6 +23,19 @@ class Backup(ProgramTest):
             os.close(terminal)
             self.assertIn(b"100 % of", os.read(screen, 4096))
 
+    def test_a_restore_fails_each_watch(self):
+        cluster = self.cluster(size=1)
+        cluster.start_all()
+        until_answered(cluster.client("n1"), "SET", "k", "v")
+        self.assertEqual(cluster.run("backup", self.directory / "backup").returncode, OK)
+        watching = [cluster.client("n1"), cluster.client("n1")]
+        for client, key in zip(watching, ("k", "absent")):
+            self.assertEqual(client.pipeline([("WATCH", key), ("MULTI",), ("SET", "k", "w")]),
+                             ["OK", "OK", "QUEUED"])
+        self.assertEqual(cluster.run("restore", self.directory / "backup", "--yes").returncode, OK)
+        self.assertEqual([client("EXEC") for client in watching], [[], []])  # Client reads nil so
+        self.assertEqual(cluster.client("n1")("GET", "k"), "v")
+
     def test_a_backup_of_a_live_cluster_becomes_the_data_of_a_new_one(self):
         first = self.cluster()
         first.start_all()

@@ -81,6 +81,21 @@ TEST_F(Calls, AreAnsweredOverOneConnectionWithTheHelloOfTheCaller) {
   EXPECT_EQ(client->hello()->id, ServerId{"b"});
 }
 
+TEST_F(Calls, TheLineForARequestNamesTheCallerAndHoldsAnyBytes) {
+  struct LastLine final : Logger {
+    bool enabled(LogLevel) const override { return true; }
+    void log(LogLevel, std::string_view line) override { text = line; }
+    std::string text;
+  };
+  const auto log = std::make_shared<LastLine>();
+  serve({.logger = log});
+  connect({.hello = {.origin = "forged"}});
+  call(kEcho, "");
+  settle();
+  server->log_request(last_caller.value(), "remove n1\nforged");
+  EXPECT_EQ(log->text, "a asks to remove n1\\0aforged");
+}
+
 TEST_F(Calls, OfATransportAskItsAddressProviderForEachConnection) {
   struct Catalogue final : ServerAddressProvider {
     Result<ServerAddress> address_of(const ServerId&) override { return found; }
