@@ -91,7 +91,7 @@ bool is_beyond_repair(const Remains& remains, const Fsm& fsm, bool loads_itself)
   if (loads_itself && !remains.snapshot) return true;
   const EntriesSummary log = remains.log ? remains.log->log : EntriesSummary{};
   const bool has_lost_votes =
-      !log.entries.empty() && remains.hard_state.term < log.term_starts.back().term;
+      !log.entries.empty() && remains.hard_state.term < core::TermIndex{log}.last().term;
   // Such a snapshot may be from a user's restore that no majority has.
   const auto was_restored = [&](const SnapshotMeta& meta) {
     return meta.last.index == fsm.durable_index() && is_unfinished(meta.last, log);

@@ -21,7 +21,7 @@ struct Repair : MemoryServers {
   Storage storage_of(const std::string& name, std::uint64_t crash_after = 0) {
     auto& disk = disks[name];
     if (disk == nullptr) disk = std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1);
-    files = std::make_shared<testing::SimFileSystem>(disk);
+    const auto files = std::make_shared<testing::SimFileSystem>(disk);
     const WalOptions log{.segment_bytes = WalOptions::kSegmentBytesMin, .seed = 7};
     Storage storage = open_storage(files, "/data", {.log = log}).value();
     if (crash_after > 0) files->crash_after(crash_after);
@@ -114,7 +114,6 @@ struct Repair : MemoryServers {
   std::map<std::string, std::shared_ptr<testing::SimDisk>> disks;
   std::map<std::string, std::weak_ptr<StableStore>> stable;
   std::map<std::string, std::shared_ptr<testing::SimRuntime>> last_runtime;
-  std::shared_ptr<testing::SimFileSystem> files;  ///< of the newest process
   std::uint64_t trailing_logs = 0;
   std::string hurt;
 };
@@ -132,7 +131,10 @@ TEST_F(Repair, SetsADamagedLogAsideAndKeepsTermAndCluster) {
   EXPECT_EQ(nodes[hurt].fsm->text(), "xy");
   EXPECT_EQ(paths(hurt, ".wal.damaged").size(), 1U);
   stop(hurt);
-  EXPECT_TRUE(inspect_storage(files, "/data").value().is_under_repair);
+  const auto stored =
+      inspect_storage(std::make_shared<testing::SimFileSystem>(disks[hurt]), "/data");
+  ASSERT_TRUE(stored) << to_string(stored.error());
+  EXPECT_TRUE(stored->is_under_repair);
   expect_repair();
 }
 

@@ -90,10 +90,12 @@ Result<std::optional<SnapshotMeta>> restore_newest(Fsm& fsm, const SnapshotStore
     if (restored && !failures.empty())
       driver::log(logger, LogLevel::warn, "uses snapshot " + meta.id + " instead of:" + failures);
     if (restored) return std::optional{std::move(snapshot->meta)};
-    // The snapshot may be intact and readable later. The log may begin behind its end, so an older
-    // snapshot would not do.
-    if (restored.error().code == Errc::io_error) return fail(std::move(restored).error());
-    if (restored.error().code == Errc::unsupported_protocol) code = Errc::unsupported_protocol;
+    // The snapshot may be intact, and usable later or with other settings. The log may begin behind
+    // its end, so an older snapshot would not do.
+    const Errc why = restored.error().code;
+    if (why == Errc::io_error || why == Errc::invalid_config)
+      return fail(std::move(restored).error());
+    if (why == Errc::unsupported_protocol) code = Errc::unsupported_protocol;
     failures += "\n  " + meta.id + ": " + to_string(restored.error());
   }
   if (is_half_restored != nullptr) *is_half_restored = was_touched && !fsm.restore_detects_damage();

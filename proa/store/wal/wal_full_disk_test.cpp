@@ -136,7 +136,7 @@ TEST_F(WalOnFullDisk, StartsAfterATornOversizedBatch) {
   restart();
   ASSERT_TRUE(opened_) << opened_.error().detail;
   EXPECT_EQ(last(), LogIndex{3});
-  EXPECT_EQ(content(1).size(), kFirstBatch);
+  EXPECT_EQ(content(1).size(), kFirstBatch + kBlock) << "with the header of that batch";
   write(4, 6);
   stop();
   disk_->lose_everything_unsynced();
