@@ -116,6 +116,9 @@ class Consensus {
   // repair.cpp: after damage
   void on(Instant now, const EntriesDamaged& damaged);
   void begin_repair(const LogSummary& log);
+  void bound_floor_by_leader();
+  bool leave_term_of_floor();
+  void report_doubts(const Candidate& candidate);
   void end_repair_if_complete();
   Doubt doubt_about(LogPosition last_log) const;
   void stop_serving(Instant now);

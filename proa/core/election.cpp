@@ -31,6 +31,7 @@ void Consensus::campaign(Instant now) {
     earlier->waited_for_all = true;
     if (has_won(*earlier)) return request_votes(now, false);
   }
+  if (earlier != nullptr) report_doubts(*earlier);
   effects_.events.emplace_back(ElectionStarted{
       .term = next(term()),
       .cause = earlier != nullptr ? ElectionCause::no_majority : ElectionCause::no_leader});
@@ -155,6 +156,7 @@ void Consensus::become_leader(Instant now) {
                  .first_index = next(last_index()),
                  .lease_check_at = now + options_.leader_lease_timeout};
   leader_ = options_.self;
+  bound_floor_by_leader();
   update_peers(now, *leading());
   append_own({.count = 1, .kind = EntryKind::noop});
   check_peer_timers(now, *leading());

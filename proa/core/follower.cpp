@@ -79,7 +79,9 @@ bool Consensus::accept_leader(Instant now, Term leader_term, const Sender& leade
   leader_ = leader;
   last_contact_ = now;
   reset_election_deadline(now, options_.heartbeat_timeout);
-  return true;
+  if (repair() == Repair::none) return true;
+  bound_floor_by_leader();
+  return !leave_term_of_floor();
 }
 
 /// Whether the log has the entry before the new ones, with the same term (paper §5.3). Entries

@@ -13,21 +13,56 @@ Repair Consensus::repair() const {
   return hard_state_.torn_floor ? Repair::last_write : Repair::none;
 }
 
-/// No log of the floor's own term reaches a floor whose index is unknown. So this server enters the
-/// next term, which makes the cluster elect a leader again.
+/// A torn first entry of a new cluster was no acknowledgement, and is written again.
 void Consensus::begin_repair(const LogSummary& log) {
   const HardState before = hard_state_;
   hard_state_.repair_floor = std::max(hard_state_.repair_floor, log.rot_cut);
-  if (log.torn_up_to) {
+  if (log.torn_up_to && has_state()) {
     const LogPosition torn{.term = term(), .index = *log.torn_up_to};
     hard_state_.torn_floor = std::max(hard_state_.torn_floor, std::optional{torn});
   }
   if (hard_state_ != before) pending_writes_.save_hard_state();
   end_repair_if_complete();
+  leave_term_of_floor();
+}
+
+/// No log of the floor's own term reaches a floor whose index is unknown. So this server enters the
+/// next term, which makes the cluster elect a leader again. False: there is no need.
+bool Consensus::leave_term_of_floor() {
   const std::optional<LogPosition> floor =
       std::max(hard_state_.repair_floor, hard_state_.torn_floor);
-  const bool needs_term = floor && floor->index == kIndexUnknown && term() <= floor->term;
-  if (needs_term && next(floor->term) < kTermMax) enter_term(next(floor->term), std::nullopt);
+  if (!floor || floor->index != kIndexUnknown || floor->term < term()) return false;
+  const Term entered = next(floor->term < kTermMax ? floor->term : term());
+  if (kTermMax <= entered) return false;
+  adopt_newer_term(now_, entered);
+  return true;
+}
+
+/// An older copy of a server's data does not even know the last term of that server, so no log
+/// reaches its floor. The first leader bounds it. One that this server has voted for has begun its
+/// term after the start.
+void Consensus::bound_floor_by_leader() {
+  for (std::optional<LogPosition>* floor : {&hard_state_.repair_floor, &hard_state_.torn_floor}) {
+    if (!*floor || (*floor)->term < kTermMax) continue;
+    const bool is_elected_since = hard_state_.voted_for(*leader_);
+    *floor = LogPosition{.term = term(), .index = is_elected_since ? LogIndex{} : kIndexUnknown};
+    pending_writes_.save_hard_state();
+  }
+}
+
+/// The votes are enough for a majority, but not without those that have a doubt.
+void Consensus::report_doubts(const Candidate& candidate) {
+  if (candidate.votes.size() + 1 < latest().quorum() || is_new_cluster()) return;
+  std::string doubting = doubt_about(last_position()) != Doubt::none ? " " + self().value : "";
+  for (const auto& [peer, doubt] : candidate.votes) {
+    if (doubt != Doubt::none) doubting += " " + peer.value;
+  }
+  if (doubting.empty()) return;
+  report(
+      Incident::Kind::stalled, options_.self,
+      "no leader is elected, because these servers may have lost acknowledged entries:" + doubting +
+          ". Start all other voters. If one is lost for good, or half of the voters are damaged, "
+          "recover the cluster");
 }
 
 /// A durable log that reaches as far as before has all committed entries of the old one again

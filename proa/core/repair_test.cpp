@@ -118,6 +118,45 @@ TEST(RepairOfTheLog, OfUnknownLengthEndsWithAnEntryOfALaterTerm) {
   EXPECT_EQ(server.repair(), proa::Repair::none);
 }
 
+TEST(RepairOfTheLog, OfAnOlderCopyDoubtsEveryLogUntilALeaderHasBegunATermSince) {
+  const Restored copy{
+      .hard_state = {.term = {1}, .torn_floor = LogPosition{{UINT64_MAX}, kIndexUnknown}},
+      .log = {.log = entries_of({1, 1}, {1}, {{voters({a, b, c}), {1}}})}};
+  Consensus server{t0, options_for({}), copy};
+  EXPECT_EQ(vote_for(server, c, {{2}, {99}}).doubt, Doubt::last_write);
+  server.step(t0, received(append(b, {5}, kKeptEnd, {5})));
+  take_and_persist(server);
+  EXPECT_EQ(server.view().term, Term{6});
+  server.step(t0, received(append(b, {7}, kKeptEnd, {5, 7})));
+  take_and_persist(server);
+  EXPECT_EQ(server.repair(), proa::Repair::none);
+
+  Consensus voter{t0, options_for({}), copy};
+  vote_for(voter, b, kKeptEnd);
+  voter.step(t0, received(append(b, {2}, kKeptEnd, {2})));
+  take_and_persist(voter);
+  EXPECT_EQ(voter.view().term, Term{2});
+  EXPECT_EQ(voter.repair(), proa::Repair::none);
+}
+
+TEST(RepairOfTheLog, IsNeedlessForTheFirstEntryOfANewCluster) {
+  const Consensus server{
+      t0, options_for({}), {.hard_state = {.term = {1}}, .log = {.torn_up_to = kIndexUnknown}}};
+  EXPECT_EQ(server.repair(), proa::Repair::none);
+  EXPECT_EQ(server.view().term, Term{1});
+}
+
+TEST(ElectionAfterLoss, TellsWhyItFails) {
+  Consensus server = after_loss(Doubt::last_write);
+  server.step(late(), DeadlineReached{});
+  take_and_persist(server, late());
+  server.step(late(), replied(b, RequestVoteReply{.term = {2}, .granted = true},
+                              {.term = {2}, .kind = SentKind::vote}));
+  server.step(late(late()), DeadlineReached{});
+  EXPECT_THAT(server.take_effects().incidents.at(0).detail,
+              ::testing::HasSubstr("entries: a. Start all"));
+}
+
 AppendEntriesReply reply_to_heartbeat(Consensus& server) {
   server.step(t0, received(heartbeat(b, {1})));
   return std::get<AppendEntriesReply>(

@@ -36,7 +36,7 @@ void Driver::start_restores(const core::Effects& effects) {
   if (effects.install) {
     const IncomingSnapshot& incoming = requests_.snapshot_of(*effects.install);
     snapshot_time_ = incoming.request.snapshot.log_time;
-    installer_.start(*effects.install, incoming);
+    installer_.start(*effects.install, incoming, core_.repair() == Repair::diverged);
   }
   if (effects.restore && user_restore_.busy()) {
     snapshot_time_ = 0;

@@ -31,7 +31,8 @@ const char* describe(Repair repair) {
              "agree";
     case Repair::state:
       return "this server cannot read an entry of its log, and serves nothing until the leader has "
-             "sent it a snapshot; check its disk. A leader of hashicorp/raft sends none";
+             "sent it a snapshot; check its disk. A leader of hashicorp/raft or of an older "
+             "version sends none: then transfer the leadership, or replace this server";
     case Repair::diverged:
       return "the state of this server has diverged from that of the majority, and it serves "
              "nothing until the leader has sent it a snapshot; check its memory and its disk, and "

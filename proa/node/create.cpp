@@ -183,7 +183,8 @@ Result<core::StoredState> recover(const RaftParts& parts, FsmFacts facts) {
 Result<LogIndex> replay(const RaftParts& parts, const core::StoredState& restored,
                         driver::Probe* probe) {
   const LogIndex applied = restored.snapshot ? restored.snapshot->last.index : LogIndex{};
-  if (!parts.config.restore_committed_logs) return applied;
+  const bool has_diverged = restored.hard_state.diverged_at != LogIndex{};
+  if (!parts.config.restore_committed_logs || has_diverged) return applied;
   const LogIndex until = std::min(restored.log.commit_hint, restored.log.log.entries.last);
   PROA_TRY(const bool gets_help, driver::has_other_voter(*parts.stable));
   std::optional<LogIndex> damaged_from;

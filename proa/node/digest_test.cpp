@@ -24,6 +24,7 @@ struct Digests : SimulatedServers {
   void begin(Duration interval = Duration::max()) {
     found({.adjust = [interval](testing::SimClusterOptions& options) {
       options.config.digest_interval = interval;
+      options.config.restore_committed_logs = GetParam() % 2 == 0;
       options.snapshots_are_equal = false;
       options.make_fsm = [](std::size_t) { return std::make_shared<HashedSum>(); };
     }});

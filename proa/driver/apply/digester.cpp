@@ -21,8 +21,8 @@ void Digester::take(DigestWork work) {
   if (lifetime_.has_ended()) return;
   if (work.agreed) turn_.step(core::DigestAgreed{*work.agreed});
   if (work.asked_at == LogIndex{}) return;
-  if (!work.task) return timer_.disarm();
   ask_later();
+  if (!work.task) return;
   waiting_at_ = work.asked_at;
   waiting_ = std::move(work.task);
   start_next();

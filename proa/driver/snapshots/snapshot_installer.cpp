@@ -15,9 +15,18 @@ bool is_in_doubt(const InstallSnapshotRequest& request) {
   return request.leader_commit <= request.snapshot.last.index;
 }
 
+Result<void> remove_all_before(SnapshotStore& snapshots, LogIndex kept) {
+  PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
+  for (const SnapshotMeta& meta : stored) {
+    if (meta.last.index < kept) PROA_TRY(snapshots.remove(meta.id));
+  }
+  return {};
+}
+
 }  // namespace
 
-void SnapshotInstaller::start(core::RequestId id, const IncomingSnapshot& incoming) {
+void SnapshotInstaller::start(core::RequestId id, const IncomingSnapshot& incoming,
+                              bool distrusts_own) {
   PROA_ASSERT(!install_);
   const SnapshotMeta& snapshot = incoming.request.snapshot;
   log(*parts_.logger, LogLevel::info,
@@ -29,7 +38,8 @@ void SnapshotInstaller::start(core::RequestId id, const IncomingSnapshot& incomi
   install_.emplace(Install{.id = id,
                            .request = incoming.request,
                            .receiver = std::make_unique<SnapshotReceiver>(
-                               std::move(parts), around_.snapshot_lane, incoming)});
+                               std::move(parts), around_.snapshot_lane, incoming),
+                           .distrusts_own = distrusts_own});
   install_->receiver->start([this](Result<std::string> stored) { on_stored(std::move(stored)); });
 }
 
@@ -94,6 +104,13 @@ void SnapshotInstaller::on_restored(const std::string& id, Result<void> result) 
     around_.snapshot_lane.post([sink = std::move(done.sink)] { (void)sink->close(); });
   }
   const LogPosition last = done.request.snapshot.last;
+  if (done.distrusts_own) {
+    around_.snapshot_lane.post([snapshots = parts_.snapshots, logger = parts_.logger, last] {
+      if (const Result<void> removed = remove_all_before(*snapshots, last.index); !removed)
+        log(*logger, LogLevel::warn,
+            "a snapshot of the diverged state stays: " + removed.error().detail);
+    });
+  }
   log(*parts_.logger, LogLevel::info, "restored a snapshot up to " + to_string(last));
   parts_.metrics->set_gauge(metric::kSnapshotBytes, metric_value(done.request.snapshot.size));
   around_.callers.fail_entries_up_to(

@@ -29,7 +29,8 @@ class SnapshotInstaller {
   SnapshotInstaller(SnapshotReceiverParts parts, Surroundings around, Fn<bool()> has_snapshot)
       : parts_(std::move(parts)), around_(around), has_snapshot_(std::move(has_snapshot)) {}
 
-  void start(core::RequestId id, const IncomingSnapshot& incoming);
+  /// With `distrusts_own` it then removes all other snapshots: their state has diverged.
+  void start(core::RequestId id, const IncomingSnapshot& incoming, bool distrusts_own = false);
   bool busy() const { return install_.has_value(); }
   std::optional<WorkProgress> long_work() const {
     if (!install_ || install_->receiver == nullptr) return std::nullopt;
@@ -51,6 +52,7 @@ class SnapshotInstaller {
     std::unique_ptr<SnapshotReceiver> receiver = {};  ///< nullptr once the snapshot is stored
     bool had_snapshot = false;                        ///< at that moment
     std::shared_ptr<SnapshotSink> sink = {};          ///< see SnapshotReceiver::take_sink
+    bool distrusts_own = false;
   };
   void cancel(const std::string& why);
   void on_stored(Result<std::string> id);
