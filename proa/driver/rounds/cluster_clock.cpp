@@ -12,7 +12,7 @@ namespace {
 constexpr std::int64_t kNanosecondsInSecond = 1'000'000'000;
 /// In the year 2248. Later clocks count as this time, so that no sum overflows.
 constexpr std::int64_t kUnixSecondsMax = 8'800'000'000;
-constexpr Duration kClockComparisonPause = std::chrono::seconds{1};
+constexpr Duration kClockAdjustPause = std::chrono::seconds{1};
 
 Duration since_1970(std::uint64_t unix_nanoseconds) {
   constexpr auto kMax = static_cast<std::uint64_t>(kUnixSecondsMax * kNanosecondsInSecond);
@@ -62,9 +62,8 @@ Duration ClusterClock::State::median(const Moment& at) {
   return std::clamp(earlier, offsets[(offsets.size() - 1) / 2], offsets[offsets.size() / 2]);
 }
 
-/// Since 1970.
-Duration ClusterClock::State::clock(const Moment& at) {
-  if (!leads) return at.now.since_start + offset.value_or(at.own_offset);
+void ClusterClock::State::adjust(const Moment& at) {
+  if (!leads) return;
   const Duration wanted = median(at);
   const bool is_guess = !offset || (!is_confirmed && offsets.size() > 1);
   if (jump && !are_near(jump->to, wanted)) jump.reset();
@@ -77,7 +76,10 @@ Duration ClusterClock::State::clock(const Moment& at) {
   } else if (!jump) {
     jump = Jump{.to = wanted, .since = at.now};
   }
-  return at.now.since_start + *offset;
+}
+
+Duration ClusterClock::clock(const State& state, Instant now) const {
+  return state.offset ? now.since_start + *state.offset : since_1970(for_reply());
 }
 
 void ClusterClock::set_voters(const Configuration& configuration, const ServerId& self) {
@@ -92,20 +94,23 @@ void ClusterClock::set_voters(const Configuration& configuration, const ServerId
 }
 
 void ClusterClock::follow(Instant now, bool leads) {
-  if (std::exchange(leads_, leads) != leads) {
-    state_.with([&](State& state) {
+  const bool has_other_role = std::exchange(leads_, leads) != leads;
+  if (!has_other_role && now < adjust_at_) return;
+  adjust_at_ = now + kClockAdjustPause;
+  const Moment at = moment();
+  state_.with([&](State& state) {
+    if (has_other_role) {
       state.leads = leads;
       state.is_confirmed = false;
       state.jump.reset();
-    });
-  }
-  if (now < compare_at_) return;
-  compare_at_ = now + kClockComparisonPause;
-  compare_clocks();
+    }
+    state.adjust(at);
+  });
+  compare_clocks(at);
 }
 
 std::uint64_t ClusterClock::for_heartbeat() {
-  return number_of_time(state_.with([&](State& state) { return state.clock(moment()); }));
+  return number_of_time(state_.with([&](State& state) { return clock(state, runtime_->now()); }));
 }
 
 void ClusterClock::on_reply(const ServerId& from, std::uint64_t clock, Instant sent_at) {
@@ -117,6 +122,7 @@ void ClusterClock::on_reply(const ServerId& from, std::uint64_t clock, Instant s
   state_.with([&](State& state) {
     const auto voter = std::ranges::find(state.voters, from, &Voter::id);
     if (voter != state.voters.end()) voter->reading = reading;
+    if (!state.is_confirmed) state.adjust(moment());
   });
 }
 
@@ -141,10 +147,10 @@ void ClusterClock::State::raise(Duration time, Instant now) {
 
 WallTime ClusterClock::now() {
   const Duration time = state_.with([&](State& state) {
-    const Moment at = moment();
-    const Duration clock = state.clock(at);
-    if (state.leads) state.raise(clock, at.now);
-    return std::max(clock, state.continued_log_time(at.now));
+    const Instant at = runtime_->now();
+    const Duration by_clock = clock(state, at);
+    if (state.leads) state.raise(by_clock, at);
+    return std::max(by_clock, state.continued_log_time(at));
   });
   return {.unix_seconds = time.count() / kNanosecondsInSecond,
           .nanoseconds = static_cast<std::uint32_t>(time.count() % kNanosecondsInSecond)};
@@ -154,12 +160,8 @@ void ClusterClock::raise(std::uint64_t unix_nanoseconds) {
   state_.with([&](State& state) { state.raise(since_1970(unix_nanoseconds), runtime_->now()); });
 }
 
-/// The times of hashicorp/raft and of earlier releases may go back, so each entry counts.
 void ClusterClock::raise(const EntryView& entries) {
-  std::uint64_t latest = 0;
-  entries.for_each(
-      [&](const Entry& entry) { latest = std::max(latest, unix_nanoseconds(entry.appended_at)); });
-  raise(latest);
+  if (!entries.empty()) raise(unix_nanoseconds(entries.back().appended_at));
 }
 
 void ClusterClock::restart_log(std::uint64_t unix_nanoseconds) {
@@ -185,17 +187,16 @@ bool ClusterClock::Warning::is_due(Duration difference, Instant now) {
   return now - *since >= kWarnAbove && !std::exchange(is_logged, true);
 }
 
-void ClusterClock::compare_clocks() {
-  const Moment at = moment();
-  const Duration clock = state_.with([&](State& state) { return state.clock(at); });
-  const Duration own_ahead = at.now.since_start + at.own_offset - clock;
+void ClusterClock::compare_clocks(const Moment& at) {
+  const Duration cluster = state_.with([&](const State& state) { return clock(state, at.now); });
+  const Duration own_ahead = at.now.since_start + at.own_offset - cluster;
   if (own_clock_differs_.is_due(std::chrono::abs(own_ahead), at.now)) {
     log(*logger_, LogLevel::warn,
         "the clock of this server is " + in_whole_seconds(own_ahead) +
             (own_ahead > Duration{} ? " ahead of" : " behind") +
             " the cluster's; synchronize the clocks of all servers");
   }
-  const Duration log_ahead = leads_ ? since_1970(log_time()) - clock : Duration{};
+  const Duration log_ahead = leads_ ? since_1970(log_time()) - cluster : Duration{};
   if (log_is_ahead_.is_due(log_ahead, at.now)) {
     log(*logger_, LogLevel::warn,
         "the time of the log is " + in_whole_seconds(log_ahead) +

@@ -27,8 +27,8 @@ std::uint64_t unix_nanoseconds(const WallTime& time);
 /// The time is that clock, but never less than the time of the log. If the log is ahead, the time
 /// passes half as fast until the clock has reached it.
 ///
-/// Each clock is kept as its offset from the monotonic one. Threads: now and raise on any; the
-/// others on the loop.
+/// Each clock is kept as its offset from the monotonic one, and the median is taken once a second.
+/// Threads: now and raise on any; the others on the loop.
 class ClusterClock {
  public:
   static constexpr Duration kJumpMin = std::chrono::seconds{1};
@@ -45,7 +45,7 @@ class ClusterClock {
   WallTime now();
   /// The time of the log is at least `unix_nanoseconds`.
   void raise(std::uint64_t unix_nanoseconds);
-  void raise(const EntryView& entries);
+  void raise(const EntryView& entries);  ///< to the time of the last one
   /// A snapshot has replaced the log. The time may go back, as the state does.
   void restart_log(std::uint64_t unix_nanoseconds);
   /// No entry is later. 0: unknown.
@@ -91,7 +91,7 @@ class ClusterClock {
     /// In this leadership, most clocks have agreed with `offset`. Until then it is a guess.
     bool is_confirmed = false;
 
-    Duration clock(const Moment& at);
+    void adjust(const Moment& at);
     Duration median(const Moment& at);
     Duration continued_log_time(Instant now) const;
     void raise(Duration time, Instant now);
@@ -103,13 +103,14 @@ class ClusterClock {
     bool is_due(Duration difference, Instant now);
   };
   Moment moment() const;
-  void compare_clocks();
+  Duration clock(const State& state, Instant now) const;  ///< since 1970
+  void compare_clocks(const Moment& at);
 
   const std::shared_ptr<Runtime> runtime_;
   const std::shared_ptr<Logger> logger_;
   Guarded<State> state_;
   bool leads_ = false;  ///< State::leads, for the loop
-  Instant compare_at_ = {};
+  Instant adjust_at_ = {};
   Warning own_clock_differs_;
   Warning log_is_ahead_;
 };

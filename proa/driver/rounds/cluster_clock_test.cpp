@@ -108,11 +108,13 @@ TEST_F(TheClusterClock, IgnoresAShortJumpOfAllServersOnOneMachine) {
 
 TEST_F(TheClusterClock, IsNotMovedBySlowReplies) {
   hear();
+  settle(200ms);
   const Instant sent_at = runtime->now();
   const std::uint64_t read = real_time();
   settle(800ms);
   clock.on_reply({"b"}, read, sent_at);
   clock.on_reply({"c"}, read, sent_at);
+  clock.follow(runtime->now(), true);
   EXPECT_EQ(ahead(), 0s);
 }
 
@@ -130,11 +132,10 @@ TEST_F(TheClusterClock, PassesHalfAsFastUntilTheClocksHaveReachedTheLog) {
 
 TEST_F(TheClusterClock, TakesTheLatestTimeOfEntriesThatGoBack) {
   const std::int64_t seconds = runtime->wall_clock().unix_seconds;
-  EntryBlock block;
-  block.entries = {{.index = {1}, .appended_at = {.unix_seconds = seconds + 60}},
-                   {.index = {2}, .appended_at = {.unix_seconds = seconds - 60}},
-                   {.index = {3}}};
-  clock.raise(EntryView{std::make_shared<const EntryBlock>(std::move(block))});
+  for (const WallTime time : {WallTime{seconds + 60}, WallTime{seconds - 60}, WallTime{}}) {
+    const EntryBlock block{.entries = {{.index = {1}, .appended_at = time}}, .owners = {}};
+    clock.raise(EntryView{std::make_shared<const EntryBlock>(block)});
+  }
   hear();
   EXPECT_EQ(ahead(), 60s);
 }
