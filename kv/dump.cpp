@@ -50,7 +50,7 @@ constexpr Crc64Tables make_tables() {
   return tables;
 }
 
-std::uint64_t crc64(ByteView bytes) {
+std::uint64_t dump_checksum(ByteView bytes) {
   static constexpr Crc64Tables kTables = make_tables();
   const auto at = [&](std::size_t i) { return static_cast<std::uint64_t>(bytes[i]); };
   std::uint64_t crc = 0;
@@ -199,7 +199,7 @@ SharedBytes dump_of(ByteView value) {
     bytes.raw(value);
   }
   bytes.u16(kVersion);
-  bytes.u64(crc64(bytes.view()));
+  bytes.u64(dump_checksum(bytes.view()));
   return bytes.take();
 }
 
@@ -207,7 +207,7 @@ std::variant<SharedBytes, Refusal> restored(ByteView dump) {
   Refusal wrong{"ERR DUMP payload version or checksum are wrong"};
   if (dump.size() < kVersionBytes + kChecksumBytes) return wrong;
   const std::size_t checked = dump.size() - kChecksumBytes;
-  if (ByteReader{dump.subspan(checked)}.u64() != crc64(dump.first(checked))) {
+  if (ByteReader{dump.subspan(checked)}.u64() != dump_checksum(dump.first(checked))) {
     return wrong;
   }
   const ByteView value = dump.first(checked - kVersionBytes);
