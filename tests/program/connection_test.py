@@ -9,8 +9,8 @@ import tempfile
 import time
 import unittest
 
-from harness import PROGRAM, main
-from servers import WAIT, Client, Cluster
+from harness import PROGRAM, ProgramTest, main, until_answered
+from servers import WAIT, Client, Cluster, RedisError
 
 
 class OneServer(unittest.TestCase):
@@ -108,6 +108,30 @@ class Memory(OneServer):
         self.assertEqual(client.file.readline(), b"$%d\r\n" % size)
         self.other("SETRANGE", "large", size - 1, "b")
         self.assertEqual(client.file.read(size)[-1:], b"a")
+
+
+class Settings(ProgramTest):
+    def test_a_password_holds_from_the_start_and_is_not_logged(self) -> None:
+        cluster = self.cluster(size=2, flags=["--password", "sesame", "--log-level", "debug"])
+        server = cluster.start("n1")
+        server.wait_line("n2 (")
+        client = cluster.client("n1")
+        with self.assertRaisesRegex(RedisError, "^NOAUTH"):
+            client("INFO")
+        self.assertEqual(client("AUTH", "sesame"), "OK")
+        cluster.start("n2")
+        self.assertEqual(until_answered(client, "SET", "k", "v"), "OK")
+        cluster.stop("n1")
+        self.assertNotIn("sesame", server.output())
+
+    def test_the_memory_limit_has_a_default_and_counts_what_a_command_will_store(self) -> None:
+        cluster = self.cluster(size=1)
+        cluster.start_all()
+        self.assertGreater(int(cluster.client("n1")("CONFIG", "GET", "maxmemory")[1]), 0)
+        cluster.stop("n1")
+        cluster.start("n1", "--memory-limit", "10mb").wait_line("ready")
+        with self.assertRaisesRegex(RedisError, "^OOM"):
+            cluster.client("n1")("SETRANGE", "k", 20_000_000, "x")
 
 
 if __name__ == "__main__":

@@ -31,7 +31,7 @@ proa_library(redis_sim
   DEPS    testing server_redis server_replica kv
   SOURCES campaign_faults.cpp campaign_machines.cpp campaign_restores.cpp client_history.cpp
           expiring_key_model.cpp redis_campaign.cpp requests.cpp sim_client.cpp sim_service.cpp wall_clocks.cpp
-  TESTS   cluster_sim_test.cpp expiring_key_model_test.cpp expiry_sim_test.cpp)
+  TESTS   cluster_sim_test.cpp expiring_key_model_test.cpp expiry_sim_test.cpp memory_sim_test.cpp)
 
 proa_executable(redis_campaign
   LAYER   11

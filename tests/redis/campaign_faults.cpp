@@ -21,6 +21,14 @@ std::vector<Duration> clocks_of(const testing::SimClusterOptions& options) {
   return ahead;
 }
 
+testing::DamageOptions damage_of(std::uint64_t seed) {
+  testing::Choices random = testing::Choices{seed}.apart("plan of damage");
+  testing::DamageOptions options = testing::draw_damage(random);
+  // The disks keep no old content.
+  options.weights[static_cast<std::size_t>(testing::Damage::stale_read)] = 0;
+  return options;
+}
+
 }  // namespace
 
 Duration draw_time(Random& random, Duration most) {
@@ -33,12 +41,23 @@ Duration draw_clock(Random& random) {
 }
 
 CampaignFaults::CampaignFaults(testing::SimCluster& cluster, Random& random, CampaignTally& tally)
-    : cluster_(cluster), random_(random), tally_(tally), clocks_(clocks_of(cluster.options())) {}
+    : cluster_(cluster),
+      random_(random),
+      tally_(tally),
+      clocks_(clocks_of(cluster.options())),
+      damage_(cluster, damage_of(cluster.options().seed),
+              testing::Choices{cluster.options().seed}.apart("damage")) {}
 
 void CampaignFaults::start() {
   inject_later();
+  damage_.start();
   const bool are_exact = clocks_of(cluster_.options()) == std::vector<Duration>(cluster_.size());
   if (!are_exact) set_clock_later();
+}
+
+void CampaignFaults::stop() {
+  is_stopped_ = true;
+  damage_.stop();
 }
 
 void CampaignFaults::inject_later() {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "proa/testing/faults/disk_damage.hpp"
 #include "proa/testing/harness/sim_cluster.hpp"
 #include "tests/redis/redis_campaign.hpp"
 #include "tests/redis/wall_clocks.hpp"
@@ -20,7 +21,7 @@ class CampaignFaults {
   CampaignFaults(testing::SimCluster& cluster, Random& random, CampaignTally& tally);
 
   void start();
-  void stop() { is_stopped_ = true; }  ///< makes no more; those that have begun go on
+  void stop();  ///< makes no more; those that have begun go on
   void hit(
       std::size_t victim);  ///< with a crash, a pause or cut links, perhaps with another server
   const WallClocks& clocks() const { return clocks_; }
@@ -43,6 +44,7 @@ class CampaignFaults {
   Random& random_;
   CampaignTally& tally_;
   WallClocks clocks_;
+  testing::DiskDamage damage_;
   Instant cut_until_ = {};  ///< the end of a long cut
   bool is_stopped_ = false;
 };

@@ -2,15 +2,13 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <deque>
 #include <map>
 
 #include "kv/store.hpp"
 #include "proa/node/detail/forwarded_calls.hpp"
 #include "proa/transport/calls/call_client.hpp"
 #include "proa/transport/calls/call_codec.hpp"
-#include "tests/redis/sim_client.hpp"
-#include "tests/redis/sim_service.hpp"
+#include "tests/redis/redis_cluster_test.hpp"
 
 // Three simulated servers, from Redis clients down to the disks.
 
@@ -18,67 +16,6 @@ namespace proa::redis {
 namespace {
 
 using namespace std::chrono_literals;
-using resp::ClientReply;
-using resp::ReplyType;
-using testing::Crash;
-using testing::SimCluster;
-
-const ClientReply kOk{.type = ReplyType::simple, .text = "OK"};
-ClientReply bulk(std::string text) { return {.type = ReplyType::bulk, .text = std::move(text)}; }
-
-testing::SimClusterOptions options(std::uint64_t seed) {
-  testing::SimClusterOptions options{.seed = seed, .servers = 3, .wire = testing::Wire::bytes};
-  options.config.heartbeat_timeout = options.config.election_timeout = 200ms;
-  options.config.leader_lease_timeout = 100ms;
-  add_redis_service(options, /*memory_max=*/1 << 20);
-  return options;
-}
-
-class RedisCluster : public ::testing::Test {
- public:
-  void SetUp() override {
-    cluster.bootstrap_and_start();
-    ASSERT_TRUE(cluster.run_for(2s));
-    ASSERT_TRUE(cluster.leader());
-  }
-
-  std::size_t leader() const { return cluster.leader().value(); }
-  std::size_t follower() const { return (leader() + 1) % cluster.size(); }
-  std::size_t other_follower() const { return (leader() + 2) % cluster.size(); }
-
-  std::optional<ClientReply> ask(std::size_t server, std::vector<std::string_view> arguments) {
-    std::optional<ClientReply> answer;
-    bool done = false;
-    client.ask(cluster.client_address(server), arguments, 20s,
-               [&](std::optional<ClientReply> reply) {
-                 answer = std::move(reply);
-                 done = true;
-               });
-    while (!done && cluster.step()) {
-    }
-    return answer;
-  }
-
-  OpenSnapshot take_backup() {
-    Raft& raft = *cluster.raft(leader());
-    OpenSnapshot backup;
-    raft.snapshot().then([&](const Result<SnapshotMeta>&) {
-      raft.open_snapshot().then([&](Result<OpenSnapshot> got) { backup = std::move(got).value(); });
-    });
-    EXPECT_TRUE(cluster.run_for(1s));
-    return backup;
-  }
-  void restore(OpenSnapshot backup) {
-    cluster.invariants().restore_asked(leader());
-    cluster.raft(leader())
-        ->restore(backup.meta, std::move(backup.state))
-        .then([](const Result<void>&) {});
-  }
-
-  SimCluster cluster{options(7)};
-  SimClient client{cluster.scheduler(), cluster.streams(), "client", 11};
-};
-
 TEST_F(RedisCluster, AWriteThroughAFollowerIsReadThroughAnother) {
   EXPECT_EQ(ask(follower(), {"SET", "k", "v"}), kOk);
   EXPECT_EQ(ask(other_follower(), {"GET", "k"}), bulk("v"));
@@ -157,60 +94,6 @@ TEST_F(RedisCluster, APipelineOfWritesTakesFewEntriesAlsoThroughAFollower) {
     EXPECT_EQ(cluster.raft(leader())->status().last_log.index, before + 3);
   }
   EXPECT_THAT(ask(follower(), {"INFO"})->text, ::testing::HasSubstr("\nforwarded_writes:49\r"));
-}
-
-// A follower has the reply to a write before it has applied the write.
-TEST_F(RedisCluster, AWriteAtAFollowerFindsTheMemoryThatTheOneBeforeHasFreed) {
-  using Pipeline = std::vector<SimClient::Arguments>;
-  const std::string value(10'000, 'v');
-  for (const Pipeline& freeing : {Pipeline{{"DEL", "large"}}, Pipeline{{"FLUSHALL"}},
-                                  Pipeline{{"DEL", "k"}, {"DEL", "large"}}}) {
-    EXPECT_EQ(ask(follower(), {"SETRANGE", "large", "1040000", "x"})->text, "1040001");
-    ASSERT_TRUE(cluster.run_for(1s));
-    EXPECT_THAT(ask(follower(), {"SET", "k", value})->text, ::testing::StartsWith("OOM"));
-    client.ask_all(cluster.client_address(follower()), freeing, 20s,
-                   [](const std::optional<ClientReply>& reply) { EXPECT_TRUE(reply); });
-    while (client.busy() && cluster.step()) {
-    }
-    EXPECT_EQ(ask(follower(), {"SET", "k", value}), kOk);
-    EXPECT_EQ(ask(follower(), {"DEL", "k"})->text, "1");
-  }
-}
-
-TEST_F(RedisCluster, ShortCommandsThroughAllServersAtOnceKeepTheMemoryLimit) {
-  std::deque<SimClient> workers;
-  int stored = 0;
-  for (std::size_t worker = 0; worker < 12; ++worker) {
-    const std::string name = "worker" + std::to_string(worker);
-    workers.emplace_back(cluster.scheduler(), cluster.streams(), name, worker)
-        .ask(cluster.client_address(worker % 3), {"SETRANGE", name, "300000", "x"}, 20s,
-             [&](const std::optional<ClientReply>& reply) {
-               if (!reply.value().text.starts_with("OOM")) ++stored;
-             });
-  }
-  ASSERT_TRUE(cluster.run_for(1s));
-  EXPECT_EQ(stored, 3);
-}
-
-TEST_F(RedisCluster, AFollowerThatLagsKeepsTheMemoryLimit) {
-  cluster.set_lane_slow(follower(), Lane::fsm, 300ms);
-  const std::string value(64 << 10, 'v');
-  int stored = 0;
-  while (stored < 100 && ask(follower(), {"SET", std::to_string(stored), value}) == kOk)
-    ++stored;
-  EXPECT_THAT(stored, ::testing::AnyOf(15, 16));
-}
-
-TEST_F(RedisCluster, AFollowerThatLagsFarDelaysFewWritesWhileMemoryIsFree) {
-  cluster.set_lane_slow(follower(), Lane::fsm, 8s);
-  const std::string value(16 << 10, 'v');
-  int delayed = 0;
-  for (int write = 0; write < 120; ++write) {
-    const Instant began = cluster.scheduler().now();
-    ASSERT_EQ(ask(follower(), {"SET", "k", value}), kOk);
-    if (cluster.scheduler().now() - began > 500ms) ++delayed;
-  }
-  EXPECT_LE(delayed, 25);
 }
 
 TEST_F(RedisCluster, SaveAtAFollowerStoresTheWriteBeforeIt) {
