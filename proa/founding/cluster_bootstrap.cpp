@@ -10,6 +10,8 @@ namespace proa::founding {
 namespace {
 
 constexpr Duration kWarnAfter = std::chrono::seconds{10};
+/// A leader that still sends requests so long after it first took no call has not just crashed.
+constexpr Duration kNoCallsFor = std::chrono::seconds{1};
 
 std::string without_advice(const std::string& detail) {
   return detail.substr(0, detail.find("; "));
@@ -25,7 +27,7 @@ std::vector<std::string> sorted(const std::string& list) {
   return servers;
 }
 
-/// As servers of hashicorp/raft, and of a release without these calls.
+/// As a server without these calls. A connection that breaks before the handshake looks the same.
 bool takes_no_calls(const Result<Membership>& answer) {
   return !answer && answer.error().code == Errc::unsupported_protocol;
 }
@@ -145,6 +147,11 @@ Error ClusterBootstrap::refuse(const Caller& caller, const MessageHeader& header
   const bool is_meant = header.server.value.empty() || listed_name(header.server) == options_.name;
   if (!is_meant || is_done_ || foundation_) return why;
   is_joining_ = true;
+  called_at_ = runtime_->now();
+  if (options_.joins && caller.leads && !header.cluster) {  // hashicorp/raft
+    finish(std::optional<Foundation>{});
+    return why;
+  }
   const bool is_alone = options_.cluster.size() == 1 && !options_.joins;
   if (is_alone && !std::exchange(options_.was_called, true)) {
     if (auto stored = store_->persist_called(); !stored) finish(fail(stored.error()));
@@ -191,6 +198,11 @@ void ClusterBootstrap::on_membership(std::size_t which, Result<SharedBytes> answ
   } else {
     peers_[which].membership = fail(std::move(answer).error());
   }
+  Peer& peer = peers_[which];
+  has_heard_member_ = has_heard_member_ || peer.membership->has_value();
+  peer.takes_no_calls_since = takes_no_calls(*peer.membership)
+                                  ? std::min(peer.takes_no_calls_since, runtime_->now())
+                                  : Instant::never();
   PROA_ASSERT(unanswered_ > 0);
   if (--unanswered_ == 0) on_all_memberships();
 }
@@ -214,6 +226,8 @@ void ClusterBootstrap::on_all_memberships() {
         *members[(members.size() - 1 + refused_additions_) % members.size()]);
   }
   if (!foreign.empty()) return retry_later(std::move(foreign));
+  if (caller_ && options_.joins)
+    return retry_later("an answer of " + caller_->sender.address.value);
   if (caller_ || options_.was_called) return retry_later(unknown_cluster(), LogLevel::warn);
   bootstrap_if_all_are_fresh();
 }
@@ -269,7 +283,10 @@ std::string ClusterBootstrap::misfit(const Peer& peer) const {
 /// Whether the answer of `peer` shows that this server may take part in its cluster.
 bool ClusterBootstrap::admits(const Peer& peer) const {
   const Result<Membership>& answer = *peer.membership;
-  if (!answer) return options_.joins && peer.leads && takes_no_calls(answer);
+  if (!answer) {
+    return options_.joins && peer.leads && !has_heard_member_ &&
+           peer.takes_no_calls_since + kNoCallsFor <= called_at_;
+  }
   const Server* const listed = answer->configuration.find(options_.id);
   if (answer->kind != Membership::Kind::member || listed == nullptr) return false;
   if (foundation_) return !are_different(foundation_->cluster, answer->identity);

@@ -94,6 +94,7 @@ class ClusterBootstrap final : public TransportEvents,
     bool confirmed = false;                             ///< it has persisted the foundation
     bool has_called = false;                            ///< it is `caller_`, listed or not
     bool leads = false;                                 ///< it has called as a leader
+    Instant takes_no_calls_since = Instant::never();
   };
   struct Caller {
     Sender sender = {};
@@ -138,12 +139,14 @@ class ClusterBootstrap final : public TransportEvents,
   Done done_ = {};
   TimerId timer_ = {};
   Instant started_at_ = {};
+  Instant called_at_ = {};  ///< of `caller_`
   std::size_t unanswered_ = 0;
   std::size_t refused_additions_ = 0;
   std::string waits_for_ = {};
   LogLevel logged_level_ = LogLevel::trace;  ///< of waits_for_
   std::string refusal_ = {};  ///< the last peer that did not persist the foundation, and why
   bool is_joining_;           ///< waits until an existing cluster has added this server
+  bool has_heard_member_ = false;
   bool addition_requested_ = false;
   bool is_founded_ = false;
   bool is_done_ = false;

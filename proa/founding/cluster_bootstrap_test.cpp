@@ -143,7 +143,7 @@ struct BootstrapOfThree : ::testing::Test {
   }
   /// The server `from` sends a heartbeat or asks for a pre-vote, which `to` must refuse.
   void call(const std::string& to, const Sender& from, const ServerId& meant, bool leads = true) {
-    const MessageHeader header{.server = meant};
+    const MessageHeader header{.cluster = callers_cluster, .server = meant};
     Request request = RequestPreVoteRequest{.candidate = from, .header = header};
     if (leads) request = AppendEntriesRequest{.leader = from, .heartbeat = true, .header = header};
     Fn<void()> send = [&] {
@@ -179,6 +179,7 @@ struct BootstrapOfThree : ::testing::Test {
   bool has_incarnations = true;
   bool joins = false;
   bool is_changing = false;
+  std::optional<ClusterId> callers_cluster = ClusterId{1};
   std::vector<ServerAddress> asked_to_join = {};
   std::uint64_t incarnations = 0;
   std::uint64_t seeds = 0;
@@ -278,12 +279,25 @@ TEST_F(BootstrapOfThree, OnlyAServerThatJoinsFollowsALeaderThatTakesNoCalls) {
   for (const bool is_told_to_join : {false, true}) {
     joins = is_told_to_join;
     start("n1");
-    call("n1", {.id = {"n2"}, .address = {"h2:1"}}, {});
-    run_for(5s);
+    for (int request = 0; request < 2; ++request) {
+      EXPECT_FALSE(processes["n1"].ended);  // the leader may have crashed after one request
+      call("n1", {.id = {"n2"}, .address = {"h2:1"}}, {});
+      run_for(5s);
+    }
     EXPECT_EQ(processes["n1"].ended.has_value(), joins);
     EXPECT_EQ(waits_for("n1").contains("start it with --join"), !joins);
     stop("n1");
   }
+}
+
+TEST_F(BootstrapOfThree, AServerThatJoinsFollowsALeaderOfHashicorpRaftAtOnce) {
+  has_incarnations = false;
+  joins = true;
+  callers_cluster.reset();
+  start("n1");
+  call("n1", {.id = {"n2"}, .address = {"h2:1"}}, {});
+  run_for(10ms);
+  EXPECT_TRUE(processes["n1"].ended);
 }
 
 TEST_F(BootstrapOfThree, WaitsWhileAServerWasStartedWithAnotherList) {

@@ -92,8 +92,8 @@ struct OwnLog final : LogStore {
   }
   Result<void> write(const LogBatch&) override { return {}; }
   Result<void> truncate_prefix(LogIndex) override { return {}; }
-  Result<EntryView> read(IndexRange, std::size_t) const override {
-    return driver::entries_at(1, {1, 1});
+  Result<EntryView> read(IndexRange range, std::size_t) const override {
+    return driver::entries_at(1, {1, 1}).sub(range);
   }
   std::vector<LogPosition> term_starts;
 };

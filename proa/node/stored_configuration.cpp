@@ -70,7 +70,7 @@ Result<bool> doubt_if_copied(StableStore& stable, const std::string& files) {
   PROA_TRY(HardState state, driver::load_hard_state(stable));
   const bool is_copy = !stored.empty() && state.term != Term{};
   if (is_copy) {
-    state.torn_floor = {.term = state.term, .index = kIndexUnknown};
+    state.torn_floor = {.term = {UINT64_MAX}, .index = kIndexUnknown};  // its last term is unknown
     PROA_TRY(driver::save(stable, state));
   }
   PROA_TRY(

@@ -56,11 +56,13 @@ class MemberTransport final : public Transport,
                               private TransportEvents,
                               public std::enable_shared_from_this<MemberTransport> {
  public:
-  MemberTransport(std::shared_ptr<Transport> transport, const Config& config, bool is_member)
+  MemberTransport(std::shared_ptr<Transport> transport, const Config& config,
+                  const OpenOptions& options, bool is_member)
       : transport_(std::move(transport)),
         id_(config.local_id),
         logger_(config.logger),
-        is_member_(is_member) {}
+        is_member_(is_member),
+        lists_only_itself_(options.cluster.servers.size() == 1 && !options.joins) {}
 
   std::shared_ptr<Runtime> runtime() override { return transport_->runtime(); }
   Result<void> start(TransportEvents& events) override {
@@ -85,7 +87,15 @@ class MemberTransport final : public Transport,
   void flush() override { transport_->flush(); }
   void drop_connections() override { transport_->drop_connections(); }
   std::unique_ptr<Peer> connect(const Server& to) override { return transport_->connect(to); }
-  void admit_members(const ConfigurationAt& latest) override { transport_->admit_members(latest); }
+  void admit_members(const ConfigurationAt& latest) override {
+    transport_->admit_members(latest);
+    if (latest.configuration.voters() > 1 && std::exchange(lists_only_itself_, false)) {
+      log(LogLevel::warn,
+          "the list of this server names only itself, so without its data it would find its "
+          "cluster only while another member runs; list all members: " +
+              to_string(latest.configuration));
+    }
+  }
   std::size_t command_bytes_max() const override { return transport_->command_bytes_max(); }
   std::shared_ptr<CallPort> calls() override { return transport_->calls(); }
 
@@ -166,8 +176,12 @@ class MemberTransport final : public Transport,
   }
 
   void report(const Error& error) const {
-    if (has_configuration() || !logger_->enabled(LogLevel::error)) return;
-    logger_->log(LogLevel::error, "this server cannot become a member: " + error.detail);
+    if (!has_configuration())
+      log(LogLevel::error, "this server cannot become a member: " + error.detail);
+  }
+
+  void log(LogLevel level, const std::string& text) const {
+    if (logger_->enabled(level)) logger_->log(level, text);
   }
 
   void end_bootstrap() {
@@ -179,6 +193,7 @@ class MemberTransport final : public Transport,
   ServerId id_;
   std::shared_ptr<Logger> logger_;
   bool is_member_;
+  bool lists_only_itself_;  ///< and has not warned of it yet
   std::shared_ptr<CallPort> calls_ = {};
   std::shared_ptr<ClusterBootstrap> bootstrap_ = {};
   TransportEvents* node_ = nullptr;  ///< nullptr: not started, or stopped
@@ -250,7 +265,7 @@ Result<std::unique_ptr<Raft>> open_parts(const OpenOptions& options, RaftParts p
   founding::ClusterBootstrapOptions bootstrap = bootstrap_options(options, *self, parts);
   if (!has_state) PROA_TRY(store->load(bootstrap));
   const auto transport =
-      std::make_shared<MemberTransport>(parts.transport, parts.config, has_state);
+      std::make_shared<MemberTransport>(parts.transport, parts.config, options, has_state);
   PROA_TRY(auto raft, Raft::create(parts.config, std::move(parts.fsm), parts.logs, parts.stable,
                                    parts.snapshots, transport));
   Fn<void()> serve = [&] { transport->serve(*raft, store, std::move(bootstrap)); };

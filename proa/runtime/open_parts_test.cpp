@@ -147,6 +147,7 @@ TEST_F(OpenedServers, TheFirstServerOfAGrownClusterFoundsNoSecondOne) {
   start_alone("n2", "usual-", /*joins=*/true);
   ASSERT_TRUE(add_voter("n2"));
   EXPECT_EQ(add("n2", 0), total);
+  EXPECT_TRUE(logs["n1"]->gets("names only itself"));
   start_alone("n1", "other-");
   ASSERT_TRUE(logs["n1"]->gets("It still lists n1"));
   running.clear();

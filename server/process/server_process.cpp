@@ -220,9 +220,10 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
     if (why) (*on_failure)(std::move(*why));
   });
   Result<void> started;
-  on_loop(*runtime_, [this, &started] {
+  on_loop(*runtime_, [this, &started, memory] {
     serve_admin(*calls_, runtime_, *raft_, info());
-    backups_ = std::make_shared<BackupService>(runtime_, *raft_, data_->storage().snapshots);
+    backups_ = std::make_shared<BackupService>(runtime_, *raft_, data_->storage().snapshots,
+                                               [memory] { return memory->backup_bytes_max(); });
     backups_->serve(*calls_);
     answer_recovered_servers();
     if (first_start_ == nullptr) started = calls_->start();
