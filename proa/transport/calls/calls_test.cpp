@@ -93,7 +93,7 @@ TEST_F(Calls, TheLineForARequestNamesTheCallerAndHoldsAnyBytes) {
   call(kEcho, "");
   settle();
   server->log_request(last_caller.value(), "remove n1\nforged");
-  EXPECT_EQ(log->text, "a asks to remove n1\\0aforged");
+  EXPECT_EQ(log->text, "dialer asks to remove n1\\0aforged");
 }
 
 TEST_F(Calls, OfATransportAskItsAddressProviderForEachConnection) {
