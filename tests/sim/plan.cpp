@@ -68,6 +68,8 @@ void draw_interrupted_restores(Choices random, Plan& plan) {
   if (!random.percent(10)) return;
   plan.restores.works = true;
   plan.restores.are_interrupted = true;
+  // Only its snapshot tells where a stored state is from (docs/internals/storage.md).
+  plan.nemesis.damage.spares_snapshots = plan.calls_per_sync != 0;
   plan.restores.pause_max =
       one_of<3, Duration>(random, {Duration{1s}, Duration{3s}, Duration{10s}});
   plan.nemesis.weights[static_cast<std::size_t>(testing::Move::recover)] = 0;

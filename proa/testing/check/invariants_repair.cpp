@@ -67,9 +67,10 @@ void Invariants::check_floor_stays(const ServerShadow& at, const HardState& stat
   if (floor_of(state) < floor_of(at.hard_state)) check_knows_loss(at, state, "saves its term");
 }
 
+// A request may be repeated after the election has ended.
 void Invariants::check_vote_after_loss(const ServerShadow& from,
                                        const RequestVoteRequest& request) {
-  if (!from.lost || *from.lost <= request.last_log) return;
+  if (!from.lost || *from.lost <= request.last_log || leaders_.contains(request.term)) return;
   violated("no vote after a loss: " + from.id.value + " has lost its log up to " +
            to_string(*from.lost) + ", and votes for " + request.candidate.id.value +
            ", whose log ends at " + to_string(request.last_log));

@@ -38,7 +38,7 @@ DiskDamage::DiskDamage(SimCluster& cluster, const DamageOptions& options, Choice
     : PeriodicInjector(
           cluster, {.weights = options.weights, .pause_max = options.pause_max, .tag = kDamageTag},
           std::move(choices)),
-      loses_open_logs_(options.loses_open_logs) {}
+      options_(options) {}
 
 void DiskDamage::inject(std::size_t fault, bool enabled) {
   const std::size_t server = draw_server();
@@ -71,7 +71,7 @@ void DiskDamage::inject(std::size_t fault, bool enabled) {
   // The next write would end the time of the last batch, and a power cut in it could tear the
   // intact copy of term and vote.
   const bool must_restart = kind == Damage::last_batch || kind == Damage::term_and_vote ||
-                            (kind == Damage::lost_log && !loses_open_logs_);
+                            (kind == Damage::lost_log && !options_.loses_open_logs);
   if (restarts || must_restart) return restart(server, crash, downtime);
   if (kind != Damage::lost_log) return;
   cluster_.scheduler().after(downtime, kDamageTag,
@@ -108,7 +108,7 @@ bool DiskDamage::is_on_disk(const Victim& victim) const {
   const bool is_in_snapshot =
       victim.kind == Damage::snapshot || victim.kind == Damage::lost_snapshot;
   if (is_in_snapshot && victim.snapshot < shadow.adopted) return false;
-  if (victim.kind != Damage::lost_log && victim.kind != Damage::lost_snapshot)
+  if (victim.kind < Damage::lost_log && victim.kind != Damage::term_and_vote)
     return cluster_.disk(victim.server).is_damaged();
   return !shadow.runs || cluster_.incarnation(victim.server) == victim.process;
 }
@@ -174,6 +174,7 @@ std::vector<DiskPlace> DiskDamage::at_rest(Damage kind, std::size_t server) cons
   // The remains of a write would be taken for the last batch.
   const bool may_be_torn = shadow.log_is_torn || shadow.log_in_flight || shadow.prefix_in_flight;
   if (kind <= Damage::older_batch && may_be_torn) return {};
+  if (kind == Damage::snapshot && options_.spares_snapshots) return {};
   if (kind == Damage::last_batch) return last_batch_at_rest(disk, kLogDirectory);
   if (kind == Damage::older_batch) return log_at_rest(disk, kLogDirectory);
   if (kind == Damage::term_and_vote) return stable_at_rest(disk, kStableFile);

@@ -31,6 +31,7 @@ struct DamageOptions {
   /// A server may lose files of its log while it runs, and is restarted later. If it stops before,
   /// the caller must allow that.
   bool loses_open_logs = false;
+  bool spares_snapshots = false;
 };
 
 /// Each kind of damage is on in about two of five seeds; in about a quarter of them none is.
@@ -77,7 +78,7 @@ class DiskDamage final : public PeriodicInjector {
   std::vector<DiskPlace> at_rest(Damage kind, std::size_t server) const;
   void restart(std::size_t server, Crash kind, Duration downtime);
 
-  bool loses_open_logs_;
+  DamageOptions options_;
   std::optional<Victim> victim_;
   DamageCounters counters_;
 };
