@@ -401,6 +401,9 @@ void Driver::fail_unapplied(Error why) {
 void Driver::send(core::Send message) {
   if (auto* answer = std::get_if<core::Answer>(&message)) {
     header_of(answer->reply) = {.cluster = core_.cluster(), .server = parts_.config.local_id};
+    // No snapshot ends there. So the leader sends none, and counts on this server for no change.
+    auto* append = std::get_if<AppendEntriesReply>(&answer->reply);
+    if (append != nullptr && data_watch_.is_lost()) append->state_needed = kIndexUnknown;
     return requests_.answer(answer->to, std::move(answer->reply));
   }
   auto& request = std::get<core::SendRequest>(message);

@@ -213,7 +213,8 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   ClusterId cluster_of_leader_ = {};
   OpenRequests requests_;
   LogWriter writer_;
-  DataWatch data_watch_{parts_.logs, parts_.stable, parts_.config.logger};
+  DataWatch data_watch_{
+      {parts_.runtime, parts_.logs, parts_.stable, parts_.config.logger}, *lanes_.reader, *this};
   Queries queries_;
   PendingCallers callers_;
   FollowerOrder follower_order_;

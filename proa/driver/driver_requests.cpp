@@ -57,8 +57,7 @@ void Driver::on_request(Request&& request, Respond respond) {
     return respond(Reply{RequestPreVoteReply{
         .header = {.cluster = core_.cluster(), .server = parts_.config.local_id}}});
   }
-  if (data_watch_.check(parts_.runtime->now()) && needs_disk(request))
-    return respond(fail(DataWatch::refusal()));
+  if (data_watch_.is_lost() && needs_disk(request)) return respond(fail(DataWatch::refusal()));
   if (const auto* append = std::get_if<AppendEntriesRequest>(&request))
     note_leader(append->term, append->header);
   requests_.receive(std::move(request), std::move(respond));
@@ -71,7 +70,7 @@ void Driver::on_snapshot(InstallSnapshotRequest&& request, std::shared_ptr<ByteP
     return respond(fail(shutdown_error(Outcome::not_executed)));
   }
   Result<void> checked = check_sender(request.leader, request.header);
-  if (checked && data_watch_.check(parts_.runtime->now())) checked = fail(DataWatch::refusal());
+  if (checked && data_watch_.is_lost()) checked = fail(DataWatch::refusal());
   if (!checked) {
     state->stop(checked.error());
     return respond(fail(std::move(checked).error()));

@@ -38,7 +38,7 @@ struct LostData : MemoryServers {
   }
   void set_moved(const std::string& name, bool is_moved) {
     stables[name]->is_moved = is_moved;
-    run_for(200ms);
+    run_for(1s);
   }
   void expect_only_reads(const std::string& name) {
     Raft& raft = *nodes[name].raft;
@@ -78,6 +78,19 @@ TEST_F(LostData, MakesALeaderHandOver) {
   set_moved(first, true);
   run_for(5s);
   EXPECT_NE(wait_for_leader(), first);
+  write("y");
+}
+
+// The follower would refuse the new configuration, which could then never be committed.
+TEST_F(LostData, OnAFollowerPreventsTheRemovalOfTheOtherOne) {
+  found_movable("abc");
+  const std::string leader = wait_for_leader();
+  const std::string other = other_than(leader);
+  for (const std::string name : {"a", "b", "c"})
+    if (name != leader && name != other) set_moved(name, true);
+  const auto removed = await(nodes[leader].raft->remove_server({other}, {}));
+  ASSERT_FALSE(removed);
+  EXPECT_EQ(removed.error().outcome, Outcome::not_executed);
   write("y");
 }
 

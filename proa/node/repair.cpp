@@ -149,7 +149,8 @@ void warn_of_missing_entries(Logger& logger, const HardState& state, const LogSu
   if (state.repair_floor) {
     driver::log(logger, LogLevel::warn,
                 "this server repairs itself from the other servers, and does not campaign until it "
-                "has its entries again; check its disk. If a majority is damaged, no server will "
+                "has its entries again; check its disk. If half of the voters or more are damaged, "
+                "none may "
                 "lead: then recover the cluster, or restore a backup");
   }
   if (!log.torn_up_to) return;

@@ -2,10 +2,11 @@
 
 #include <chrono>
 #include <memory>
-#include <utility>
 
 #include "proa/base/logger.hpp"
 #include "proa/base/time.hpp"
+#include "proa/driver/turn/lane_task.hpp"
+#include "proa/driver/turn/turn.hpp"
 #include "proa/port/log_store.hpp"
 #include "proa/port/stable_store.hpp"
 
@@ -18,14 +19,18 @@ class DataWatch {
   /// The stores are asked at most once in this time, so that a write costs no further system call.
   static constexpr Duration kCheckPause = std::chrono::milliseconds{100};
 
-  DataWatch(std::shared_ptr<LogStore> logs, std::shared_ptr<StableStore> stable,
-            std::shared_ptr<Logger> logger)
-      : logs_(std::move(logs)), stable_(std::move(stable)), logger_(std::move(logger)) {}
+  struct Parts {
+    std::shared_ptr<Runtime> runtime = {};
+    std::shared_ptr<LogStore> logs = {};
+    std::shared_ptr<StableStore> stable = {};
+    std::shared_ptr<Logger> logger = {};
+  };
+  /// `lane` asks the stores, since a mount may hang. It and `turn` must outlive the watch.
+  DataWatch(Parts parts, LaneExecutor& lane, Turn& turn);
 
-  /// Returns is_lost().
-  bool check(Instant now) {
-    if (check_at_ <= now) ask(now);
-    return is_lost_;
+  /// Once in every turn. Even an idle server has one with each heartbeat or check of its lease.
+  void check(Instant now) {
+    if (check_at_ <= now) ask();
   }
   bool is_lost() const { return is_lost_; }
   /// True now and then while the data is lost: a leader then tries to hand over.
@@ -33,14 +38,16 @@ class DataWatch {
   static Error refusal();
 
  private:
-  void ask(Instant now);
+  void ask();
+  void on_answer(bool is_lost);
 
-  std::shared_ptr<LogStore> logs_;
-  std::shared_ptr<StableStore> stable_;
-  std::shared_ptr<Logger> logger_;
-  Instant check_at_ = {};
+  Parts parts_;
+  LaneExecutor& lane_;
+  Turn& turn_;
+  Instant check_at_ = {};  ///< never, while the stores are asked or if they cannot tell
   Instant hand_over_at_ = {};
   bool is_lost_ = false;
+  Lifetime lifetime_;
 };
 
 }  // namespace proa::driver
