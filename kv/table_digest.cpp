@@ -9,10 +9,10 @@ namespace {
 
 std::uint64_t hash_of_record(const Record& record) {
   const ByteView key = view_of(record.key().text);
-  std::uint64_t hash = crc64(big_endian(std::uint64_t{key.size()}));
-  hash = crc64(big_endian(static_cast<std::uint64_t>(record.deadline.milliseconds)), hash);
+  std::uint64_t hash = proa::crc64(big_endian(std::uint64_t{key.size()}));
+  hash = proa::crc64(big_endian(static_cast<std::uint64_t>(record.deadline.milliseconds)), hash);
   // A CRC is linear: without the mixing, two keys could swap their values unnoticed.
-  return Random{crc64(record.item.value, crc64(key, hash))}.next();
+  return Random{proa::crc64(record.item.value, proa::crc64(key, hash))}.next();
 }
 
 }  // namespace

@@ -231,9 +231,9 @@ class BlockFiller {
 }  // namespace
 
 [[gnu::flatten]] ShortenedEntries shorten(const EntryView& entries, std::size_t saving_min) {
-  constexpr std::size_t kUsualPieces = 4;  // the log adds a header and zeros
+  constexpr std::size_t kUsualShortPieces = 4;  // the log adds a header and zeros
   ShortenedEntries result;
-  result.pieces.reserve(kUsualPieces);
+  result.pieces.reserve(kUsualShortPieces);
   if (!is_worth_shortening(entries, saving_min)) {
     entries.for_each_piece([&](ByteView piece) { add(result, piece); });
     return result;

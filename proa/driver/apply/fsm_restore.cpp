@@ -155,8 +155,10 @@ Result<void> restore_or_keep(Fsm& fsm, const SnapshotStore& snapshots, const std
 
 Result<bool> remove_refused(SnapshotStore& snapshots, const std::string& id, bool needs_one) {
   PROA_TRY(const std::vector<SnapshotMeta> stored, snapshots.list());
-  if (needs_one && stored.size() < 2) return false;
-  PROA_TRY(snapshots.remove(id));
+  const bool is_listed = std::ranges::contains(stored, id, &SnapshotMeta::id);  // or it is lost
+  if (needs_one && is_listed && stored.size() < 2) return false;
+  Result<void> removed = snapshots.remove(id);
+  if (!removed && is_listed) return fail(std::move(removed).error());
   return true;
 }
 
