@@ -71,6 +71,7 @@ void Invariants::process_ended(std::size_t server) {
   shadows_[server].restore_asked = false;
   shadows_[server].commit_as_leader = {};
   shadows_[server].repair = Repair::none;
+  shadows_[server].stopped_at = {};
   shadows_[server].installed = {};
 }
 
@@ -283,6 +284,7 @@ void Invariants::hard_state_opened(std::size_t server, const HardState& found) {
                                               : Sometimes::vote_kept_in_crash);
   }
   at.hard_state = found;
+  if (found.diverged_at != LogIndex{} && !recovering_) at.repair = Repair::diverged;
   at.hard_state_in_flight.reset();
 }
 

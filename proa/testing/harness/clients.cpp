@@ -6,6 +6,7 @@ namespace proa::testing {
 namespace {
 
 constexpr std::uint32_t kClientTag = 0x3000000;
+constexpr std::uint64_t kWritesPerLimit = 7;  ///< one of so many uses Future::within
 
 }  // namespace
 
@@ -89,7 +90,9 @@ void Clients::write(std::size_t client) {
 }
 
 void Clients::give(AttemptId attempt, Raft& raft) {
-  raft.apply(requests_.command(attempt, random_)).then([this, attempt](Result<Applied> result) {
+  Future<Applied> applied = raft.apply(requests_.command(attempt, random_));
+  if (attempt.value % kWritesPerLimit == 0) applied = applied.within(options_.patience / 2);
+  applied.then([this, attempt](Result<Applied> result) {
     if (is_open(attempt)) written(attempt, std::move(result));
   });
 }
