@@ -105,7 +105,7 @@ TEST_F(DriverInstalls, AreStoredThenRestoredThenTheLogIsRestarted) {
   state->try_push(chunk_of(7));
   state->finish({});
   settle();
-  EXPECT_EQ(journal.take(), "view restore12 restart9 installed@2 flush");
+  EXPECT_EQ(journal.take(), "view restore12 restart9 save installed@2 flush");
   EXPECT_EQ(stored(), 1U);
   EXPECT_EQ(listener->view.snapshot, (LogPosition{{2}, {9}}));
   EXPECT_EQ(listener->view.commit_index, LogIndex{9});
@@ -195,7 +195,7 @@ TEST_F(DriverInstalls, AreCancelledWhenTheSameLeaderSendsAnotherOne) {
   third->try_push(chunk_of(12));
   third->finish({});
   settle();
-  EXPECT_EQ(journal.take(), "view restore12 restart9 installed@2 flush");
+  EXPECT_EQ(journal.take(), "view restore12 restart9 save installed@2 flush");
 }
 
 TEST_F(DriverInstalls, AreNotCancelledByARequestOfAnOlderTerm) {

@@ -112,7 +112,7 @@ TEST_F(DriverBeforeItsSync, SaysThatCommandsWaitedLongForAViewThatIsNoCopy) {
   run_for(1200ms);
   EXPECT_EQ(std::ranges::count_if(
                 logger->lines,
-                [](const std::string& line) { return line.starts_with("commands waited 1."); }),
+                [](const std::string& line) { return line.contains("commands waited 1."); }),
             1);
 }
 

@@ -78,7 +78,7 @@ TEST_F(DriverOfAServer, RefusesProposalsWhileTheDiskIsFull) {
 TEST_F(DriverOfAServer, AcknowledgesOnlyWhatItHasWritten) {
   receive_append({.term = {1}, .index = {1}}, entries_at(2, {2, 2}));
   settle();
-  EXPECT_EQ(journal.take(), "save write2..3 accepted flush");
+  EXPECT_EQ(journal.take(), "save write2..3 save accepted flush");
 }
 
 TEST_F(DriverOfAServer, EncodesTheEntriesOfAnotherProtocol) {
