@@ -1,8 +1,8 @@
 // Requests of other servers, from the transport to the core.
+#include <algorithm>
 #include <utility>
 
 #include "proa/driver/driver.hpp"
-#include "proa/driver/log/hard_state.hpp"
 #include "proa/driver/turn/errors.hpp"
 
 namespace proa::driver {
@@ -24,9 +24,12 @@ bool needs_disk(const Request& request) {
 /// A follower gets no further commands, so its callers must not wait for them.
 void Driver::follow_lost_data(Instant now) {
   if (!core_.leads()) return fail_unapplied(DataWatch::refusal());
-  const bool has_successor =
-      has_other_voter(view_.latest_configuration.configuration, parts_.config.local_id);
-  if (has_successor && data_watch_.is_hand_over_due(now))
+  // A leader answers no reads during a transfer, so it begins none that must fail.
+  const auto can_lead = [&](const PeerProgress& peer) {
+    return view_.latest_configuration.configuration.has_vote(peer.id) && !peer.lacks_state &&
+           now - peer.last_contact <= parts_.config.leader_lease_timeout;
+  };
+  if (std::ranges::any_of(view_.peers, can_lead) && data_watch_.is_hand_over_due(now))
     step(core::TransferRequested{.id = callers_.new_ids()});
 }
 

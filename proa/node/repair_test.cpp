@@ -19,6 +19,7 @@ struct Repair : MemoryServers {
   Repair() { logger->is_enabled = true; }
 
   Storage storage_of(const std::string& name, std::uint64_t crash_after = 0) {
+    if (last_runtime.contains(name)) last_runtime[name]->kill();  // its tasks may hold the lock
     auto& disk = disks[name];
     if (disk == nullptr) disk = std::make_shared<testing::SimDisk>(testing::SimDiskOptions{}, 1);
     const auto files = std::make_shared<testing::SimFileSystem>(disk);
@@ -93,6 +94,7 @@ struct Repair : MemoryServers {
   void expect_repair() {
     const Result<void> started = run(hurt);
     ASSERT_TRUE(started) << to_string(started.error());
+    run_for(10s);  // a floor without an index causes an election
     write("!");
     EXPECT_TRUE(all_hold("xyz!"));
     EXPECT_TRUE(run_until([&] { return !hard_state().repair_floor; }));

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 from harness import PROGRAM, main
-from servers import WAIT, Cluster
+from servers import WAIT, Cluster, RedisError
 
 LAST = "the last value"
 
@@ -75,7 +75,8 @@ class DamagedLog(unittest.TestCase):
         self.assertEqual(client("SAVE"), "OK")
         shutil.rmtree(self.data)
         server.wait_line("was deleted")
-        self.assertIn("takes no writes", str(client("SET", "k", "lost")))
+        with self.assertRaisesRegex(RedisError, "not executed: .* takes no writes"):
+            client("SET", "k", "lost")
         self.assertEqual(client("GET", "k"), LAST)
         backup = self.data.parent / "backup"
         done = self.cluster.run("backup", str(backup))
