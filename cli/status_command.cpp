@@ -44,6 +44,11 @@ void print_older_members(const ClusterView& view) {
   for (const MemberView& member : view.members)
     if (member.status) newest = std::max(newest, member.status->level);
   for (const MemberView& member : view.members) {
+    if (member.takes_no_calls) {
+      line(name_of(member.server) +
+           " takes no calls; if it runs hashicorp/raft, it keeps the cluster at level 1, " +
+           "and takes no part in digests, repairs and the time of the cluster");
+    }
     if (!member.status || member.status->phase != server::ServerStatus::Phase::running) continue;
     const std::uint64_t level = member.status->level;
     if (level == 0) {

@@ -44,7 +44,7 @@ Result<ClusterView> wait_for_digests(AdminClient& client, LogIndex index) {
 }
 
 std::string_view result_of(const ClusterView& view, const MemberView& member, LogIndex index) {
-  if (!member.status) return "unreachable";
+  if (!member.status) return member.takes_no_calls ? "takes no calls" : "unreachable";
   if (!tells_digests(member)) return "older version";
   if (digest_of(member).index != index) return "no digest";
   const auto voters = std::ranges::count_if(view.members, [&](const MemberView& other) {
@@ -73,8 +73,8 @@ Exit print_digests(const ClusterView& view, LogIndex index, bool as_json) {
   line(as_json ? boost::json::serialize(all) : text);
   if (all_agree) return Exit::ok;
   return report(Exit::failed, "not all servers have shown the state of a majority",
-                "a server that differs from a majority takes a snapshot by itself; see its log, "
-                "and run this again");
+                "see proa status for one without a digest. One that differs from a majority takes "
+                "a snapshot by itself");
 }
 
 Exit verify(const ClusterOptions& options) {

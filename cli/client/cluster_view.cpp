@@ -176,6 +176,8 @@ Result<ClusterView> look_at_cluster(AdminClient& client) {
     if (const auto answer = answers.find(server.address); answer != answers.end()) {
       member.unreachable = answer->second ? "" : answer->second.error().detail;
       if (answer->second) member.status = *answer->second;
+      member.takes_no_calls =
+          !answer->second && answer->second.error().code == Errc::unsupported_protocol;
     }
     if (member.status && member.status->id != server.id &&
         configuration.configuration.is_member(member.status->id)) {

@@ -17,6 +17,7 @@ struct MemberView {
   bool has_diverged = false;     ///< server::diverges_from, or of another cluster
   bool is_behind = false;        ///< see mark_behind
   bool is_displaced = false;     ///< another member answers at its address, so there is no status
+  bool takes_no_calls = false;   ///< as a server of hashicorp/raft, so there is no status
 
   bool has_own_data() const { return status && status->id == server.id && !has_diverged; }
   bool is_full() const { return status && status->waits_for == server::kDiskSpace; }

@@ -32,6 +32,7 @@ struct Digests : SimulatedServers {
   }
   HashedSum& fsm(std::size_t server) { return static_cast<HashedSum&>(*cluster->fsm(server)); }
   void let_differ(std::size_t server) {
+    cluster->invariants().state_went_wrong(server);
     fsm(server).error = 100;
     add(leader, 3);
   }
