@@ -40,6 +40,7 @@ std::string normal_host(std::string_view host) {
 
 void Admission::set_members(const ConfigurationAt& latest) {
   members_ = latest;
+  forget_older();
   if (reported_.index <= members_.index) reported_ = {};
 }
 
@@ -51,9 +52,21 @@ bool Admission::is_member(const CertifiedNames& names) const {
   return is_for_one_of(names, members_.configuration);
 }
 
+bool Admission::is_kept_by_half(const CertifiedNames& names) const {
+  std::size_t voters = 0;
+  std::size_t keeping = 0;
+  for (const Server& server : members_.configuration.servers) {
+    if (server.suffrage != Suffrage::voter) continue;
+    ++voters;
+    const auto older = older_.find(server.address);
+    if (older != older_.end() && is_for_one_of(names, older->second)) ++keeping;
+  }
+  return keeping > 0 && 2 * keeping >= voters;
+}
+
 bool Admission::admits(const CertifiedNames& names, const CertifiedNames& own) const {
   if (is_member(names) || is_for_one_of(names, reported_.configuration)) return true;
-  if (std::ranges::contains(names.hosts, kOperatorHost)) return true;
+  if (std::ranges::contains(names.hosts, kOperatorHost) || is_kept_by_half(names)) return true;
   if (!own.hosts.empty() && names.hosts == own.hosts) return true;
   if (!is_member(own))
     return is_for_one_of(names, listed_) || (members_.configuration.empty() && others(own).empty());

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -30,6 +31,13 @@ class Admission {
   void set_members(const ConfigurationAt& latest);
   /// The configuration of another server counts too, until this one has a configuration as new.
   void add_reported(ConfigurationAt reported);
+  /// A leader may have appended a removal that nobody else has, and the removed server may lead by
+  /// now. So a server counts if half of the voters still have it in an older configuration, which
+  /// cannot be after a committed removal.
+  void add_older(const ServerAddress& from, Configuration older) {
+    older_[from] = std::move(older);
+  }
+  void forget_older() { older_.clear(); }
 
   bool is_member(const CertifiedNames& names) const;
   /// @param own  of this server's certificate
@@ -38,10 +46,13 @@ class Admission {
   std::vector<ServerAddress> others(const CertifiedNames& own) const;
 
  private:
+  bool is_kept_by_half(const CertifiedNames& names) const;
+
   Configuration listed_;
   ServerAddress own_address_;
   ConfigurationAt members_ = {};
   ConfigurationAt reported_ = {};
+  std::map<ServerAddress, Configuration> older_ = {};  ///< by the server that has reported it
 };
 
 }  // namespace proa::detail

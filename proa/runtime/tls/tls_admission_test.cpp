@@ -74,6 +74,19 @@ TEST(Admission, AReportCountsOnlyWhileItIsNewer) {
   EXPECT_FALSE(admission.admits(for_host("b"), for_host("a")));
 }
 
+TEST(Admission, ARemovalThatHalfOfTheVotersLackDoesNotCount) {
+  const Configuration before = servers_named({"a", "b", "c", "d", "removed"});
+  Admission admission{{}, {}};
+  admission.set_members({.configuration = servers_named({"a", "b", "c", "d"}), .index = {5}});
+  admission.add_older(before.servers[1].address, before);
+  admission.add_older(before.servers[4].address, before);
+  EXPECT_FALSE(admission.admits(for_host("removed"), for_host("a")));
+  admission.add_older(before.servers[2].address, before);
+  EXPECT_TRUE(admission.admits(for_host("removed"), for_host("a")));
+  admission.forget_older();
+  EXPECT_FALSE(admission.admits(for_host("removed"), for_host("a")));
+}
+
 /// n1 accepts and n2 dials.
 class TlsMembers : public Tls {
  protected:
@@ -154,6 +167,20 @@ TEST_F(TlsMembers, AServerThatLagsLearnsOfANewMemberFromAnOldOne) {
   while (attempts < 100 && greeting() != "+")
     ++attempts;
   EXPECT_LT(attempts, 100);
+}
+
+TEST_F(TlsMembers, AFormerLeaderAdmitsTheServerThatOnlyItsOwnLogRemoves) {
+  const auto other = layer_with(certified("n3"));
+  const Server n3{.id = {"n3"}, .address = other->local_address()};
+  set_members(*layer_, 2, {n1(), n3});
+  set_members(*other, 1, {n1(), n3, n2()});
+  greet(*layer_);
+  greet(*other);
+
+  EXPECT_THAT(greeting(), HasSubstr("knows no member"));
+  const Instant limit = runtime_->now() + kLong;
+  while (greeting() != "+")
+    ASSERT_LT(runtime_->now(), limit);
 }
 
 TEST_F(TlsMembers, AWildcardOrACommonNameIsNotTheNameOfAllServers) {

@@ -13,6 +13,8 @@ namespace {
 /// A leader that removes itself needs its connections until the change is committed.
 constexpr Duration kRemovedStaysFor = std::chrono::seconds{2};
 constexpr Duration kAskPause = std::chrono::seconds{2};  ///< also the limit of an answer
+/// Long enough to ask all others in turn. The removal may be committed meanwhile.
+constexpr Duration kOlderCountsFor = std::chrono::seconds{20};
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 10;
 
 }  // namespace
@@ -25,8 +27,8 @@ TlsGate::~TlsGate() { runtime_.cancel_timer(end_timer_); }
 void TlsGate::set_members(const ConfigurationAt& latest) {
   if (latest == admission_.members()) return;
   admission_.set_members(latest);
-  runtime_.cancel_timer(end_timer_);
-  end_timer_ = runtime_.start_timer(runtime_.now() + kRemovedStaysFor, [this] { end_others(); });
+  changed_at_ = runtime_.now();
+  end_others_after(kRemovedStaysFor);
 }
 
 bool TlsGate::admits(const CertifiedNames& names) {
@@ -42,8 +44,15 @@ void TlsGate::watch(TlsStream& stream) {
   watched_.push_back({.is_alive = stream.is_alive(), .stream = &stream});
 }
 
-/// A new server reads old configurations first, which may lack its leader.
+void TlsGate::end_others_after(Duration time) {
+  runtime_.cancel_timer(end_timer_);
+  end_timer_ = runtime_.start_timer(runtime_.now() + time, [this] { end_others(); });
+}
+
 void TlsGate::end_others() {
+  end_timer_ = {};
+  admission_.forget_older();
+  // A new server reads old configurations first, which may lack its leader.
   if (!admission_.is_member(own())) return;
   for (const Watched& at : watched_) {
     if (*at.is_alive && !admission_.admits(at.stream->other_side(), own()))
@@ -68,12 +77,12 @@ void TlsGate::ask_for_members() {
   asks_again_at_ = runtime_.now() + kAskPause;
   answering_.reset();
   answer_.clear();
-  dialing_ = ask_(others[asked_++ % others.size()], kAskPause,
-                  [this](Result<std::unique_ptr<TlsStream>> stream) {
-                    if (!stream || !(*stream)->is_for_members()) return;
-                    answering_ = *std::move(stream);
-                    read_answer();
-                  });
+  asked_last_ = others[asked_++ % others.size()];
+  dialing_ = ask_(asked_last_, kAskPause, [this](Result<std::unique_ptr<TlsStream>> stream) {
+    if (!stream || !(*stream)->is_for_members()) return;
+    answering_ = *std::move(stream);
+    read_answer();
+  });
 }
 
 void TlsGate::read_answer() {
@@ -87,7 +96,15 @@ void TlsGate::read_answer() {
   if (answer_.size() < sizeof(std::uint64_t)) return;
   const LogIndex index{CallReader{ByteView{answer_}}.u64()};
   auto servers = wire::decode_configuration(ByteView{answer_}.subspan(sizeof(std::uint64_t)));
-  if (servers) admission_.add_reported({.configuration = *std::move(servers), .index = index});
+  if (servers) take({.configuration = *std::move(servers), .index = index});
+}
+
+void TlsGate::take(ConfigurationAt reported) {
+  if (admission_.members().index < reported.index)
+    return admission_.add_reported(std::move(reported));
+  if (runtime_.now() < changed_at_ + kRemovedStaysFor) return;  // the change is on its way there
+  admission_.add_older(asked_last_, std::move(reported.configuration));
+  if (end_timer_ == TimerId{}) end_others_after(kOlderCountsFor);
 }
 
 }  // namespace proa::detail

@@ -41,18 +41,22 @@ class TlsGate {
   };
 
   const CertifiedNames& own() const { return files_.credentials().names; }
+  void end_others_after(Duration time);
   void end_others();
   void ask_for_members();
   void read_answer();
+  void take(ConfigurationAt reported);
 
   Runtime& runtime_;
   TlsFilesWatch& files_;
   Admission admission_;
   Ask ask_;
   std::vector<Watched> watched_ = {};
-  TimerId end_timer_ = {};
+  TimerId end_timer_ = {};   ///< 0 while none runs
+  Instant changed_at_ = {};  ///< of the members
 
   std::size_t asked_ = 0;  ///< the servers are asked in turn
+  ServerAddress asked_last_ = {};
   Instant asks_again_at_ = {};
   std::unique_ptr<Dialing> dialing_ = {};
   std::unique_ptr<Stream> answering_ = {};

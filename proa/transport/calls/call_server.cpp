@@ -20,6 +20,8 @@ constexpr std::size_t kCallsOfProcessMax = 65536;
 constexpr std::size_t kCallBytesOfProcessMax = std::size_t{272} << 20;
 /// A server that closed without a hello is tried again after so long at the latest.
 constexpr Duration kRedialPauseMax = std::chrono::seconds{1};
+/// A follower forwards a change of the members; its handler does not learn who calls.
+constexpr std::uint8_t kForwardedChange = 66;
 }  // namespace
 
 /// State shared by all connections of a server.
@@ -35,6 +37,16 @@ struct CallServer::Inner {
   }
   void log(LogLevel level, const std::string& text) const {
     if (options.logger->enabled(level)) options.logger->log(level, text);
+  }
+  void log_request(const CallHello& caller, std::string_view request) const {
+    constexpr std::size_t kShownBytesMax = 512;
+    std::string line = caller.origin + " asks to ";
+    for (const char letter : request.substr(0, kShownBytesMax)) {
+      const auto byte = static_cast<unsigned char>(letter);
+      const bool is_plain = byte >= ' ' && byte <= '~' && byte != '\\';
+      line += is_plain ? std::string(1, letter) : "\\" + to_hex(byte, 2);
+    }
+    log(LogLevel::info, line);
   }
 };
 
@@ -106,6 +118,7 @@ class CallInbound final : public CallConnectionOwner,
       return fail(Errc::protocol_error, "the caller wants group " + caller_.group +
                                             ", this server belongs to group " + group);
     }
+    if (frame.kind == kForwardedChange) server_->log_request(caller_, "change the members");
     ++open_calls_;
     open_bytes_ += frame.body_bytes;
     server_->open_bytes += frame.body_bytes;
@@ -240,14 +253,7 @@ std::shared_ptr<const std::size_t> CallServer::open_bytes() const {
 }
 
 void CallServer::log_request(const CallHello& caller, std::string_view request) const {
-  constexpr std::size_t kShownBytesMax = 512;
-  std::string line = caller.origin + " asks to ";
-  for (const char letter : request.substr(0, kShownBytesMax)) {
-    const auto byte = static_cast<unsigned char>(letter);
-    const bool is_plain = byte >= ' ' && byte <= '~' && byte != '\\';
-    line += is_plain ? std::string(1, letter) : "\\" + to_hex(byte, 2);
-  }
-  inner_->log(LogLevel::info, line);
+  inner_->log_request(caller, request);
 }
 
 void CallServer::on(std::uint8_t kind, Handler handler) {

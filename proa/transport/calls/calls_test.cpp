@@ -91,7 +91,9 @@ TEST_F(Calls, TheLineForARequestNamesTheCallerAndHoldsAnyBytes) {
   serve({.logger = log});
   connect({.hello = {.origin = "forged"}});
   call(kEcho, "");
+  call(66, "");
   settle();
+  EXPECT_EQ(log->text, "dialer asks to change the members");
   server->log_request(last_caller.value(), "remove n1\nforged");
   EXPECT_EQ(log->text, "dialer asks to remove n1\\0aforged");
 }
