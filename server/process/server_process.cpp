@@ -149,6 +149,7 @@ Result<Config> ServerProcess::raft_config() const {
   config.apply_entries_max = 16384;
   config.shutdown_snapshot_wait = settings_.stop_limit / 4;  // the clients get half
   config.apply_before_sync = true;
+  config.level = kLevel;
   config.logger = logger_;
   if (http_ != nullptr) config.metrics = http_->metrics();
   PROA_TRY(validate(config));

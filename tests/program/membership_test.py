@@ -117,10 +117,10 @@ class CopiedDirectory(MembershipTest):
         cluster = self.with_a_key(size=1)
         data = cluster.member("n1").data
         shutil.copytree(data, cluster.directory / "copy", ignore=shutil.ignore_patterns("log"))
-        self.assertNotIn("backup now", cluster.running["n1"].output())
+        self.assertNotIn("take a backup", cluster.running["n1"].output())
         data.rename(cluster.directory / "aside")
         (cluster.directory / "copy").rename(data)
-        cluster.running["n1"].wait_line("backup now")
+        cluster.running["n1"].wait_line("take a backup")
 
     def test_a_backup_saves_the_data_of_a_deleted_directory(self) -> None:
         cluster = self.cluster(size=1)
@@ -129,7 +129,7 @@ class CopiedDirectory(MembershipTest):
         for _ in range(70):  # more than a segment
             until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
         shutil.rmtree(cluster.member("n1").data)
-        server.wait_line("backup now")
+        server.wait_line("take a backup")
         done = cluster.run("backup", str(cluster.directory / "saved"))
         self.assertEqual(done.returncode, OK, done.stderr)
         self.assertEqual(cluster.client("n1")("STRLEN", "k"), 1 << 20)

@@ -42,6 +42,7 @@ class Process:
             text=True, preexec_fn=limit if limits else None,
             env=dict(os.environ, **(environment or {})))
         self.lines: list[str] = []
+        self._unseen: dict[str, list[str]] = {"out": [], "err": []}
         self._arrivals: queue.Queue[tuple[str, str | None]] = queue.Queue()
         self._readers = [threading.Thread(target=self._read, args=(stream, name), daemon=True)
                          for stream, name in ((self.child.stdout, "out"), (self.child.stderr, "err"))]
@@ -54,21 +55,36 @@ class Process:
         self._arrivals.put((name, None))
 
     def wait_line(self, text: str, limit: float = WAIT) -> str:
-        """The next line, of either stream, that contains the text."""
+        """The next line, of either stream, that contains the text.
+
+        The streams have no common order, so a line of one does not pass over those of the other.
+        """
+        if (line := self._take(text)) is not None:
+            return line
         ended = 0
         deadline = time.monotonic() + limit
         while ended < 2:
             try:
-                _, line = self._arrivals.get(timeout=max(0.0, deadline - time.monotonic()))
+                stream, line = self._arrivals.get(timeout=max(0.0, deadline - time.monotonic()))
             except queue.Empty:
                 raise AssertionError(f"no line with {text!r} in {limit} s:\n{self.output()}") from None
             if line is None:
                 ended += 1
                 continue
             self.lines.append(line)
+            self._unseen[stream].append(line)
             if text in line:
+                self._unseen[stream].clear()
                 return line
         raise AssertionError(f"it ended without a line with {text!r}:\n{self.output()}")
+
+    def _take(self, text: str) -> str | None:
+        for lines in self._unseen.values():
+            for at, line in enumerate(lines):
+                if text in line:
+                    del lines[:at + 1]
+                    return line
+        return None
 
     def wait_exit(self) -> int:
         """The exit code. Afterwards `lines` has the whole output."""
