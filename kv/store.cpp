@@ -172,8 +172,9 @@ Result<std::int64_t> Store::restore_at(ByteSource& source, UnixTime time_max, Lo
                                                       .changed_at = changed_at,
                                                       .bytes_max = capacity_ - present}));
   if (stored.table.bytes() > capacity_ - present) {
-    const Error why = exceeds_memory(
+    Error why = exceeds_memory(
         present == 0 ? "the snapshot" : "the snapshot together with the present data", capacity_);
+    if (present > 0) why.detail += ". Or replace it by an empty server, which needs no second copy";
     state_.with([&](State& state) { state.failure = why; });
     report(why);
     return fail(why);

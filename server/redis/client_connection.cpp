@@ -33,6 +33,11 @@ bool shares_values(const kv::Query& query) {
 bool ends_transaction(const CommandSpec& command) {
   return command.name == "quit" || command.name == "reset";
 }
+
+bool is_queued(const Session& session, const CommandSpec& command) {
+  return session.transaction && !std::holds_alternative<TransactionControl>(command.run) &&
+         !ends_transaction(command);
+}
 }  // namespace
 
 ClientConnection::ClientConnection(Session session, std::unique_ptr<Stream> stream,
@@ -217,7 +222,8 @@ bool ClientConnection::handle(const resp::Request& request) {
     return true;
   }
   const std::string error = chosen.error.empty() ? refusal_of(*chosen.command) : chosen.error;
-  if (awaits_memory(error == kOutOfMemory)) return wait_for(Wait::replies);
+  if (awaits_memory(chosen.error.empty() && lacks_memory(*chosen.command)))
+    return wait_for(Wait::replies);
   if (!error.empty()) {
     refuse_command(error, chosen.command);
   } else {
@@ -237,18 +243,21 @@ bool ClientConnection::handle(const resp::Request& request) {
 std::string ClientConnection::refusal_of(const CommandSpec& command) const {
   if (session_.needs_login && !has_flag(command.name, "no_auth"))
     return "NOAUTH Authentication required.";
-  const auto* const control = std::get_if<TransactionControl>(&command.run);
-  const bool is_queued = session_.transaction && control == nullptr && !ends_transaction(command);
   // No command on keys has this flag, and has_flag is slow.
-  if (is_queued && local_command(command) != nullptr && has_flag(command.name, "no_multi")) {
+  if (is_queued(session_, command) && local_command(command) != nullptr &&
+      has_flag(command.name, "no_multi")) {
     return "ERR Command not allowed inside a transaction";
   }
-  if (!session_.server->is_out_of_memory()) return {};
-  const bool needs_memory =
-      command.name == "exec" && session_.transaction
-          ? std::ranges::any_of(session_.transaction->commands, adds_data, &QueuedCommand::command)
-          : adds_data(&command) || (is_queued && !command.writes);
-  return needs_memory ? kOutOfMemory : "";
+  return session_.server->is_out_of_memory() && lacks_memory(command) ? kOutOfMemory : "";
+}
+
+/// As far as this server sees. A transaction that only deletes needs none.
+bool ClientConnection::lacks_memory(const CommandSpec& command) const {
+  if (!session_.server->is_full()) return false;
+  if (!session_.transaction) return adds_data(&command);
+  if (command.name == "exec")
+    return std::ranges::any_of(session_.transaction->commands, adds_data, &QueuedCommand::command);
+  return adds_data(&command) || (is_queued(session_, command) && !command.writes);
 }
 
 void ClientConnection::refuse_command(const std::string& error, const CommandSpec* command) {
@@ -331,12 +340,13 @@ bool ClientConnection::add_to_batch(DataRequest request, ExpectedReply expected)
   expected.padding_bytes = padding_of(request);
   // The leader would refuse it, although the writes before it may free memory or need none.
   if (expected.padding_bytes > 0 && in_flight(Route::write) > 0 &&
-      session_.server->may_be_out_of_memory(replies_.padding_bytes() + expected.padding_bytes)) {
+      session_.server->is_full(replies_.padding_bytes() + expected.padding_bytes)) {
     return wait_for(Wait::replies);
   }
   const SharedBytes entry = command != nullptr ? kv::encode_command(*command)
                                                : encode_as_command(std::get<kv::Query>(request));
-  add_write(entry, route, std::move(expected));
+  add_write(entry, command != nullptr ? kv::plain_memory_need(*command) : kv::MemoryNeed{}, route,
+            std::move(expected));
   return true;
 }
 
@@ -357,8 +367,6 @@ void ClientConnection::submit_batches() {
   end_combining();
   const std::optional<Error> refusal = refusal_of_batches();
   if (!writes_.empty()) {
-    // The client's next command must find the memory that these writes free or take.
-    writes_.back().catches_up = session_.server->may_be_out_of_memory(replies_.padding_bytes());
     std::vector<Write> batch = std::exchange(writes_, {});
     refusal ? fail_all(batch, *refusal) : replica.write(std::move(batch));
   }

@@ -80,6 +80,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   bool may_need_log(const CommandSpec& command) const;
   bool wait_for_share();
   bool is_paused(const CommandSpec& command) const;
+  bool lacks_memory(const CommandSpec& command) const;
   std::string refusal_of(const CommandSpec& command) const;
   void refuse_command(const std::string& error, const CommandSpec* command = nullptr);
   void refuse_malformed(const Error& error);
@@ -94,8 +95,9 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   // In client_writes.cpp.
   std::size_t padding_of(const DataRequest& request) const;
   bool has_memory_for_upload();
-  bool awaits_memory(bool lacks_memory);
-  void add_write(const SharedBytes& entry, Route route, ExpectedReply expected);
+  bool awaits_memory(bool is_short);
+  void add_write(const SharedBytes& entry, std::optional<kv::MemoryNeed> need, Route route,
+                 ExpectedReply expected);
   std::optional<CombinedWrites::Size> size_if_combined(const DataRequest& request,
                                                        std::size_t bytes) const;
   /// Takes the arguments of request_.

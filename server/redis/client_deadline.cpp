@@ -26,11 +26,12 @@ void ClientConnection::watch_time() {
   const std::optional<Duration> waited = time_waited();
   if (!waited) return;
   time_is_watched_ = true;
-  const Duration left = std::clamp(AnswerClock::kLimit - *waited, Duration{}, AnswerClock::kHeld);
-  if_open_after(left, [this] {
+  const Duration limit = session_.server->options.answer_limit;
+  if_open_after(std::clamp(limit - *waited, Duration{}, AnswerClock::kHeld), [this, limit] {
     time_is_watched_ = false;
+    clock_.limit_to(session_.server->runtime->now());
     if (drop_if_reset()) return;
-    time_waited() >= AnswerClock::kLimit ? end_overdue_requests() : watch_time();
+    time_waited() >= limit ? end_overdue_requests() : watch_time();
   });
 }
 

@@ -10,6 +10,7 @@ using ::testing::StartsWith;
 
 struct SlowCluster : RedisServerTest {
   Client& begin(std::string_view requests) {
+    answer_limit = RedisServerOptions{}.answer_limit;
     start();
     Client& client = connect();
     client.to_send = requests;

@@ -86,7 +86,6 @@ void ClientConnection::flush_later() {
 
 void ClientConnection::flush() {
   if (!stream_.is_open()) return;
-  clock_.limit_to(session_.server->runtime->now());
   if (first_has_failed_ || no_leader_ != nullptr) follow_failures();
   outbox_.exempt_short_replies(may_store_short_replies());
   const std::size_t unsent_max = session_.server->options.unsent_bytes_max;
@@ -121,6 +120,7 @@ void ClientConnection::write_replies() {
       clock_.restart(session_.server->runtime->now());
     if (outbox_.bytes() < before) {
       session_.active_at = session_.server->runtime->now();
+      clock_.limit_to(session_.active_at);
       if (before >= kLongReplyBytes || !outbox_.empty()) {
         undelivered_bytes_ = stream_->unacknowledged_bytes();
       } else if (undelivered_bytes_ > 0) {

@@ -186,13 +186,15 @@ bool ClientConnection::execute_transaction() {
     command.watched.push_back({.key = one.key, .version = one.version});
 
   const bool needs_log = !command.steps.empty() || !command.watched.empty();
-  const SharedBytes entry = needs_log ? kv::encode_command(command) : SharedBytes{};
-  // If the log has all replies, the commands are not needed any more.
-  if (command.steps.size() == commands.size()) commands.clear();
+  const bool has_all_replies = command.steps.size() == commands.size();
+  const kv::Command whole = std::move(command);
+  const SharedBytes entry = needs_log ? kv::encode_command(whole) : SharedBytes{};
+  const std::optional<kv::MemoryNeed> need = kv::plain_memory_need(whole);
+  if (has_all_replies) commands.clear();
   expected.transaction = std::make_unique<Transaction>(std::move(*session_.transaction));
   end_transaction();
   if (needs_log) {
-    add_write(entry, Route::write, std::move(expected));
+    add_write(entry, need, Route::write, std::move(expected));
   } else {
     reply_to_transaction(replies_.add(std::move(expected)), kv::Replies{}, false);
   }

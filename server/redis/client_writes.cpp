@@ -53,40 +53,40 @@ bool ClientConnection::has_memory_for_upload() {
 /// The writes before a command may free the memory that it lacks. If they do not, the pipeline
 /// waits again only after the server has had memory. Otherwise a full server would need a commit
 /// for each of its writes.
-bool ClientConnection::awaits_memory(bool lacks_memory) {
+bool ClientConnection::awaits_memory(bool is_short) {
   if (memory_wait_ == MemoryWait::in_vain) {
-    if (!session_.server->is_out_of_memory()) memory_wait_ = MemoryWait::none;
+    if (!session_.server->is_full()) memory_wait_ = MemoryWait::none;
     return false;
   }
-  const bool waits = lacks_memory && in_flight(Route::write) > 0;
+  const bool waits = is_short && in_flight(Route::write) > 0;
   if (waits) {
     memory_wait_ = MemoryWait::open;
   } else if (memory_wait_ == MemoryWait::open) {
-    memory_wait_ = lacks_memory ? MemoryWait::in_vain : MemoryWait::none;
+    memory_wait_ = is_short ? MemoryWait::in_vain : MemoryWait::none;
   }
   return waits;
 }
 
-void ClientConnection::add_write(const SharedBytes& entry, Route route, ExpectedReply expected) {
+void ClientConnection::add_write(const SharedBytes& entry, std::optional<kv::MemoryNeed> need,
+                                 Route route, ExpectedReply expected) {
   end_combining();
   // The entry has the value of a compressed dump.
   expected.request_bytes = std::max(expected.request_bytes, entry.size());
   begin_write(expected);
-  const std::size_t padding = expected.padding_bytes;
   writes_.push_back({.command = entry,
                      .done = await_reply(route, std::move(expected)),
                      .client = session_.id,
-                     .padding_bytes = padding});
+                     .need = need});
 }
 
 /// Not with few writes: the leader counts entries to wait for the callers of a round, so their
 /// rounds would be smaller. Nor without a leader: then only the limit of Raft holds, which counts
-/// entries.
+/// entries. Nor at the memory limit, where the leader refuses only some of them.
 std::optional<CombinedWrites::Size> ClientConnection::size_if_combined(const DataRequest& request,
                                                                        std::size_t bytes) const {
   const bool is_in_pipeline = combined_.size() > 0 || unread_bytes() > 0;
   const OpenWrites& open = *session_.server->open_writes;
-  const bool combines = is_in_pipeline && !open.lacks_leader() &&
+  const bool combines = is_in_pipeline && !open.lacks_leader() && !session_.server->is_full() &&
                         open.writes() >= session_.server->options.open_writes_to_combine;
   return combines ? CombinedWrites::size_of(request, bytes) : std::nullopt;
 }
@@ -139,10 +139,12 @@ void ClientConnection::end_combining() {
     for (std::size_t i = 0; self != nullptr && i < writes; ++i)
       self->on_reply(first + i, CombinedWrites::reply_to(i, reply, writes));
   };
+  const kv::MemoryNeed need = combined_.memory_need();
   writes_.push_back({.command = std::exchange(combined_, {}).encode(),
                      .done = std::move(done),
                      .client = session_.id,
-                     .requests = writes});
+                     .requests = writes,
+                     .need = need});
 }
 
 void ClientConnection::begin_write(const ExpectedReply& expected) {

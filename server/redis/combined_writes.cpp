@@ -89,6 +89,17 @@ SharedBytes CombinedWrites::encode() const {
   return kv::encode_command(std::move(all));
 }
 
+/// For no combined command it depends on the store.
+kv::MemoryNeed CombinedWrites::memory_need() const {
+  kv::MemoryNeed all;
+  for (const DataRequest& write : writes_) {
+    const auto* const command = std::get_if<kv::Command>(&write);
+    all += command == nullptr ? kv::MemoryNeed{.does_other = true}
+                              : kv::plain_memory_need(*command).value();
+  }
+  return all;
+}
+
 Result<kv::Reply> CombinedWrites::reply_to(std::size_t position, Result<kv::Reply>& entry,
                                            std::size_t writes) {
   if (writes == 1 || !entry || std::holds_alternative<kv::Refusal>(*entry)) return entry;

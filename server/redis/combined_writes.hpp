@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "kv/limits.hpp"
+#include "kv/memory_need.hpp"
 #include "kv/reply.hpp"
 #include "server/redis/data_commands.hpp"
 
@@ -58,6 +59,7 @@ class CombinedWrites {
   std::size_t size() const { return writes_.size(); }
   std::uint64_t first_reply() const { return first_reply_; }  ///< the others follow it
   SharedBytes encode() const;
+  kv::MemoryNeed memory_need() const;
 
  private:
   std::vector<DataRequest> writes_ = {};

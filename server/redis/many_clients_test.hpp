@@ -12,6 +12,7 @@ namespace proa::server {
 /// A server and its clients, for tests that look at single turns of the loop.
 struct ManyClients : ::testing::Test {
   void start(std::size_t clients, RedisServerOptions options = {}) {
+    options.answer_limit = std::chrono::hours{1};  // a test answers when it likes
     server = std::make_unique<RedisServer>(
         network.runtime,
         std::make_shared<hand::HandStreamLayer>(network, ServerAddress{"server:7400"}), replica,

@@ -147,6 +147,7 @@ class RedisServerTest : public ::testing::Test {
  public:
   void start(RedisServerOptions options = {}) {
     options.logger = logger;
+    options.answer_limit = answer_limit;
     server = std::make_unique<RedisServer>(
         server_runtime, streams.layer(server_runtime, {"server:7400"}), replica, options);
     ASSERT_TRUE(server->start());
@@ -214,6 +215,7 @@ class RedisServerTest : public ::testing::Test {
   std::shared_ptr<StreamLayer> client_streams = streams.layer(client_runtime, {"client:1"});
   std::shared_ptr<FakeReplica> replica = std::make_shared<FakeReplica>();
   std::shared_ptr<LinesLogger> logger = std::make_shared<LinesLogger>();
+  Duration answer_limit = std::chrono::hours{1};  ///< a test answers when it likes
   std::unique_ptr<RedisServer> server;
   std::vector<std::unique_ptr<Client>> clients;
 };

@@ -8,6 +8,7 @@
 #include "proa/base/logger.hpp"
 #include "proa/base/time.hpp"
 #include "server/redis/access.hpp"
+#include "server/redis/answer_clock.hpp"
 #include "server/redis/request_parser.hpp"
 
 namespace proa::server {
@@ -36,6 +37,7 @@ struct RedisServerOptions {
   /// With fewer unanswered writes of all clients, each has an entry of its own; see CombinedWrites.
   std::size_t open_writes_to_combine = 64;
   Access access = {};
+  Duration answer_limit = AnswerClock::kLimit;
 };
 
 }  // namespace proa::server

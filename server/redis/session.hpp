@@ -73,26 +73,26 @@ struct ServerContext {
     const Instant now = runtime->now();
     if (now < next_memory_check) return;
     next_memory_check = now + kMemoryCheckPause;
-    unapplied_bytes = replica->unapplied_bytes();
+    leads = replica->leads();
     replica_bytes = used_memory() - client_bytes;
   }
-  /// As of check_memory().
-  bool is_out_of_memory() const {
-    return options.memory_max > 0 && replica_bytes + client_bytes > options.memory_max;
+  /// As of check_memory(), with `more` bytes.
+  bool is_full(std::uint64_t more = 0) const {
+    return options.memory_max > 0 && replica_bytes + client_bytes + more > options.memory_max;
   }
-  /// Or would be with `more` bytes, once this follower has applied its writes.
-  bool may_be_out_of_memory(std::uint64_t more) const {
-    return options.memory_max > 0 &&
-           replica_bytes + unapplied_bytes + client_bytes + more > options.memory_max;
+  /// Commands that need memory are refused. The data of a follower may be outdated, so it limits
+  /// only its clients, and the leader decides on their writes.
+  bool is_out_of_memory() const {
+    return is_full() && (leads || client_bytes > options.memory_max);
   }
   void check_memory_again_if_full() {
-    if (replica_bytes + unapplied_bytes + client_bytes > options.memory_max) next_memory_check = {};
+    if (is_full()) next_memory_check = {};
   }
 
   static constexpr Duration kMemoryCheckPause = std::chrono::milliseconds{1};
   Instant next_memory_check = {};
-  std::uint64_t replica_bytes = 0;    ///< at the last check
-  std::uint64_t unapplied_bytes = 0;  ///< at the last check
+  std::uint64_t replica_bytes = 0;  ///< at the last check
+  bool leads = false;               ///< at the last check
 };
 
 struct QueuedCommand {

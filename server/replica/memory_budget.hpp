@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "kv/memory_need.hpp"
 #include "kv/store.hpp"
 #include "proa/base/result.hpp"
 
@@ -44,6 +45,7 @@ class MemoryBudget {
 
   /// Nothing: the reply is kOutOfMemory. Errors: busy, see View::of_new_leader.
   Result<std::optional<Share>> take(const kv::Command& command, std::size_t encoded_bytes);
+  Result<std::optional<Share>> take(const kv::MemoryNeed& need, std::size_t encoded_bytes);
   void give_back(Share share);  ///< when its command is applied or has failed
   void set_view(View view) { view_ = view; }
 

@@ -56,14 +56,19 @@ TEST_F(Budget, CountsAllStepsOfATransaction) {
 }
 
 TEST_F(Budget, TakesWhatFreesOrReadsAtTheLimit) {
-  kv::apply(*store, zeros("a", 2'000'000));
+  kv::apply(*store, zeros("a", 1'010'000));
   const kv::DeleteCommand remove{.keys = {view_of("a")}};
   const kv::AddCommand add{.key = view_of("n")};
   EXPECT_FALSE(takes(add));
   EXPECT_TRUE(takes(remove));
   EXPECT_TRUE(takes(kv::FlushCommand{}));
-  EXPECT_TRUE(takes(kv::RenameCommand{.from = view_of("a"), .to = view_of("b")}));
   EXPECT_TRUE(takes(kv::TransactionCommand{.steps = {add, remove}}));
+  kv::apply(*store, zeros("b", 200'000));
+  EXPECT_FALSE(takes(kv::TransactionCommand{.steps = {add, remove}}));
+  EXPECT_TRUE(takes(remove));
+  EXPECT_TRUE(takes(kv::RenameCommand{.from = view_of("a"), .to = view_of("b")}));
+  const std::string long_name(1000, 'b');
+  EXPECT_FALSE(takes(kv::RenameCommand{.from = view_of("a"), .to = view_of(long_name)}));
 }
 
 TEST_F(Budget, OfANewLeaderTakesLittle) {

@@ -11,7 +11,6 @@ namespace proa::server {
 namespace {
 
 constexpr Duration kCatchUpLimit = std::chrono::seconds{1};
-constexpr std::size_t kBytesPerKey = 128;  ///< beside its name and value, about
 
 Result<kv::Reply> reply_of(Result<Applied> applied) {
   if (!applied) {
@@ -155,31 +154,10 @@ ReplicaStatus RaftReplica::status() const {
 /// kCatchUpLimit or an error: the callers work without a leader, too.
 void RaftReplica::catch_up(Fn<void()> then) {
   if (leads() || !status_.leader) return then();
-  auto on_index = [weak = weak_from_this(), sent = sent_bytes_,
-                   then = std::move(then)](const Result<LogIndex>& index) mutable {
-    if (const auto self = weak.lock()) {
-      if (index) self->count_applied(sent);
-      if (!index && index.error().code == Errc::deadline) self->count_applied_later();
-    }
-    then();
-  };
-  raft().read_index().within(kCatchUpLimit).then(std::move(on_index));
-}
-
-/// Or a follower that always lags would count every write that it has ever forwarded.
-void RaftReplica::count_applied_later() {
-  if (std::exchange(counts_later_, true)) return;
-  raft().read_index().then(
-      [weak = weak_from_this(), sent = sent_bytes_](const Result<LogIndex>& index) {
-        const auto self = weak.lock();
-        if (self == nullptr) return;
-        self->counts_later_ = false;
-        if (index) self->count_applied(sent);
-      });
-}
-
-void RaftReplica::count_applied(std::uint64_t sent) {
-  applied_bytes_ = std::max(applied_bytes_, sent);
+  raft()
+      .read_index()
+      .within(kCatchUpLimit)
+      .then([then = std::move(then)](const Result<LogIndex>&) mutable { then(); });
 }
 
 void RaftReplica::snapshot(Fn<void(Result<void>)> done) {
@@ -196,23 +174,14 @@ void RaftReplica::snapshot(Fn<void(Result<void>)> done) {
 
 // ---- Writes ----
 
-ReplyDone RaftReplica::after_catching_up(ReplyDone done) {
-  return [weak = weak_from_this(), done = std::move(done)](Result<kv::Reply> reply) mutable {
-    const auto self = weak.lock();
-    if (self == nullptr || !reply) return done(std::move(reply));
-    self->catch_up(
-        [done = std::move(done), reply = std::move(reply)]() mutable { done(std::move(reply)); });
-  };
-}
-
-/// False: the write is refused. The leader decides on forwarded writes. Those that make much from a
-/// short command count here too, since this server may lead before they leave.
+/// False: the write is refused. The leader decides on forwarded writes. Those that may make much
+/// from a short command count here too, since this server may lead before they leave.
 bool RaftReplica::admit(Write& write, MemoryBudget::Share& share) {
   const bool is_forwarded = !leads() && status_.leader;
-  if (parts_.memory == nullptr || (is_forwarded && write.padding_bytes == 0)) return true;
-  const Result<kv::Command> command = kv::decode_command(write.command);
-  PROA_ASSERT(command.has_value());
-  auto taken = parts_.memory->take(*command, write.command.size());
+  if (parts_.memory == nullptr || (is_forwarded && write.need)) return true;
+  const std::size_t bytes = write.command.size();
+  auto taken = write.need ? parts_.memory->take(*write.need, bytes)
+                          : parts_.memory->take(kv::decode_command(write.command).value(), bytes);
   if (taken && *taken) {
     share = **taken;
     return true;
@@ -237,12 +206,8 @@ void RaftReplica::write(std::vector<Write> batch) {
   for (Write& one : batch) {
     MemoryBudget::Share share;
     if (!admit(one, share)) continue;
-    if (!leads()) {
-      forwarded_writes_ += one.requests;
-      sent_bytes_ += one.command.size() + one.padding_bytes + one.requests * kBytesPerKey;
-    }
+    if (!leads()) forwarded_writes_ += one.requests;
     commands.push_back({.command = std::move(one.command), .client = one.client});
-    if (one.catches_up) one.done = after_catching_up(std::move(one.done));
     open->writes.emplace_back(std::move(one.done), share);
   }
   std::size_t which = 0;

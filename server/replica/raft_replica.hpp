@@ -59,9 +59,6 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::uint64_t forwarded_bytes() const override {
     return forwarded_bytes_ == nullptr ? 0 : *forwarded_bytes_;
   }
-  std::uint64_t unapplied_bytes() const override {
-    return leads() ? 0 : sent_bytes_ - applied_bytes_;
-  }
   void snapshot(Fn<void(Result<void>)> done) override;
 
  private:
@@ -83,9 +80,6 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void set_view_of_memory(Term led);
   bool admit(Write& write, MemoryBudget::Share& share);
   void catch_up(Fn<void()> then);
-  void count_applied_later();
-  void count_applied(std::uint64_t sent);
-  ReplyDone after_catching_up(ReplyDone done);
 
   void try_read(PendingReads reads);
   void retry_read(PendingReads reads, Error why);
@@ -111,11 +105,6 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   std::uint64_t expiries_ = 0;  ///< that reads needed
   std::uint64_t forwarded_writes_ = 0;
   std::uint64_t forwarded_reads_ = 0;
-  /// An estimate of what all forwarded writes store. If they could reach the memory limit, a
-  /// follower applies a write before it answers, and waits at most kCatchUpLimit for that.
-  std::uint64_t sent_bytes_ = 0;
-  std::uint64_t applied_bytes_ = 0;  ///< the part of it that is known to be applied
-  bool counts_later_ = false;
 };
 
 }  // namespace proa::server

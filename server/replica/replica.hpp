@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "kv/memory_need.hpp"
 #include "kv/query.hpp"
 #include "kv/reply.hpp"
 #include "proa/base/fn.hpp"
@@ -35,10 +36,9 @@ struct Write {
   /// Writes with the same number are executed in the order of the calls; the others may change
   /// places when the leader changes.
   std::uint64_t client = 0;
-  /// A follower has the reply before it has applied the write. With this it catches up first.
-  bool catches_up = false;
-  std::size_t requests = 1;       ///< of the client, which the command combines
-  std::size_t padding_bytes = 0;  ///< that it may store beyond those of the command
+  std::size_t requests = 1;  ///< of the client, which the command combines
+  /// Nothing: it depends on the store. With it the replica need not decode the command.
+  std::optional<kv::MemoryNeed> need = {};
 };
 struct Read {
   kv::Query query = {};
@@ -95,8 +95,6 @@ class Replica {
   virtual std::uint64_t stored_bytes() const { return 0; }
   /// Bytes of the requests that other servers have sent and that are not answered yet.
   virtual std::uint64_t forwarded_bytes() const { return 0; }
-  /// Estimated bytes of the writes that this follower has forwarded since it last caught up.
-  virtual std::uint64_t unapplied_bytes() const { return 0; }
   /// Stores a snapshot on this server, unless the last one has everything. A follower catches up
   /// first. `done` runs once, on the loop. Errors: not_leader, the server is starting; those of
   /// Raft::snapshot.

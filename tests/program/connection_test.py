@@ -114,7 +114,7 @@ class Settings(ProgramTest):
     def test_a_password_holds_from_the_start_and_is_not_logged(self) -> None:
         cluster = self.cluster(size=2, flags=["--password", "sesame", "--log-level", "debug"])
         server = cluster.start("n1")
-        server.wait_line("n2 (")
+        server.wait_line("waiting for")
         client = cluster.client("n1")
         with self.assertRaisesRegex(RedisError, "^NOAUTH"):
             client("INFO")
@@ -132,6 +132,18 @@ class Settings(ProgramTest):
         cluster.start("n1", "--memory-limit", "10mb").wait_line("ready")
         with self.assertRaisesRegex(RedisError, "^OOM"):
             cluster.client("n1")("SETRANGE", "k", 20_000_000, "x")
+
+    def test_a_backup_above_the_memory_limit_is_refused(self) -> None:
+        cluster = self.cluster(size=1)
+        cluster.start_all()
+        until_answered(cluster.client("n1"), "SETRANGE", "k", 200_000, "x")
+        backup = str(self.directory / "backup")
+        self.assertEqual(cluster.run("backup", backup).returncode, 0)
+        cluster.stop("n1")
+        cluster.start("n1", "--memory-limit", "100kb").wait_line("ready")
+        self.assertEqual(until_answered(cluster.client("n1"), "DEL", "k"), 1)
+        self.assertIn("--memory-limit", cluster.run("restore", backup, "--yes").stderr)
+        self.assertEqual(cluster.client("n1")("DBSIZE"), 0)
 
 
 if __name__ == "__main__":

@@ -51,16 +51,16 @@ TEST_F(RedisCluster, AFollowerThatLagsKeepsTheMemoryLimit) {
   EXPECT_THAT(stored, ::testing::AnyOf(15, 16));
 }
 
-TEST_F(RedisCluster, AFollowerThatLagsFarDelaysFewWritesWhileMemoryIsFree) {
+TEST_F(RedisCluster, AFollowerThatLagsFarDelaysNoWrite) {
   cluster.set_lane_slow(follower(), Lane::fsm, 8s);
   const std::string value(16 << 10, 'v');
   int delayed = 0;
-  for (int write = 0; write < 120; ++write) {
+  for (int write = 0; write < 80; ++write) {
     const Instant began = cluster.scheduler().now();
     ASSERT_EQ(ask(follower(), {"SET", "k", value}), kOk);
     if (cluster.scheduler().now() - began > 500ms) ++delayed;
   }
-  EXPECT_LE(delayed, 25);
+  EXPECT_EQ(delayed, 0);
 }
 
 }  // namespace
