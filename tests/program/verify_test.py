@@ -19,7 +19,8 @@ class Verify(ProgramTest):
         until_answered(client, "SET", "k", value)
         self.assertEqual(until_answered(client, "GET", "k"), value)
         self.assertEqual(client("SAVE"), "OK")
-        return max((cluster.member(name).data / "snapshots").iterdir(), key=lambda path: path.stat().st_mtime_ns)
+        folders = (cluster.member(name).data / "snapshots").iterdir()
+        return max(folders, key=lambda path: path.stat().st_mtime_ns)
 
     def test_a_server_with_a_wrong_value_is_named_and_gets_the_data_of_the_majority(self):
         cluster = self.cluster()
