@@ -57,17 +57,30 @@ SharedBytes body_of(LogIndex based_on, const Server& server) {
   return CallWriter{}.u64(based_on.value).server(server).take();
 }
 
-/// Removes or demotes a server. A leader of 69f33143 does not know the last byte, and checks
-/// nothing.
+/// Removes or demotes a server.
 Result<SharedBytes> take_vote(AdminClient& client, CallKind kind, const ServerId& id,
                               LogIndex based_on, bool force) {
   CallWriter body;
   body.u64(based_on.value).text(id.value);
   if (force) body.u8(1);
-  Result<SharedBytes> answer = client.call_leader(kind, body.take());
-  const bool is_unknown = force && !answer && answer.error().code == Errc::protocol_error;
-  if (!is_unknown) return answer;
-  return client.call_leader(kind, CallWriter{}.u64(based_on.value).text(id.value).take());
+  return client.call_leader(kind, body.take());
+}
+
+/// A leader that tells no level does not check whether a quorum remains.
+Exit refuse_if_unchecked(AdminClient& client, const Server& server, bool force) {
+  if (force || server.suffrage != Suffrage::voter) return Exit::ok;
+  const auto view = look_after_election(client);
+  if (!view) return report(view.error());
+  if (!view->leader) {
+    return report(Exit::no_leader, "the cluster has no leader",
+                  "see which servers are unreachable: proa status");
+  }
+  if (view->member(view->leader->id)->status->level != 0) return Exit::ok;
+  return report(Exit::refused,
+                "the leader " + name_of(view->leader->id) +
+                    " runs an older version, which does not check whether a quorum remains",
+                "upgrade it, or run proa leader transfer to an upgraded server; --force makes the "
+                "change anyway");
 }
 
 /// The leader has found that the change is not safe, see Raft::remove_server.
@@ -171,6 +184,7 @@ Exit remove_member(const ClusterOptions& options, const std::string& name, bool 
     if (!server && (!is_whole_id || view.members.empty())) return report_not_found(server.error());
     const Server gone = server ? *server : Server{.id = {name}};
     if (!server && !view.is_changing) return print_done_before(options, view, "removed", gone);
+    if (const Exit may = refuse_if_unchecked(client, gone, force); may != Exit::ok) return may;
     const auto answer = take_vote(client, CallKind::remove, gone.id, {}, force);
     if (is_refused(answer)) return report_refusal(answer.error());
     return print_change(options, "removed", gone, answer);
@@ -192,6 +206,7 @@ Exit demote_member(const ClusterOptions& options, const std::string& name, bool 
   return with_cluster(options, [&](AdminClient& client, const ClusterView& view) {
     const auto server = view.find(name);
     if (!server) return report_not_found(server.error());
+    if (const Exit may = refuse_if_unchecked(client, *server, force); may != Exit::ok) return may;
     const auto answer = take_vote(client, CallKind::demote, server->id, {}, force);
     if (is_refused(answer)) return report_refusal(answer.error());
     return print_change(options, "demoted", *server, answer);
