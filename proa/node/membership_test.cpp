@@ -73,6 +73,15 @@ TEST_P(Membership, ARemovalThatLeavesNoMajorityIsRefusedUnlessItIsForced) {
   EXPECT_FALSE(is_member(status(leader), server(follower(leader))));
 }
 
+TEST_P(Membership, AVoterThatTheMajorityNeedsMovesOnlyIfItIsForced) {
+  found({.servers = 2, .founders = 2});
+  const std::size_t leader = wait_for_leader();
+  const Server moved{.id = server(follower(leader)).id, .address = {"elsewhere:1"}};
+  EXPECT_EQ(await(raft(leader).add_voter(moved, {})).error().code, Errc::invalid_config);
+  EXPECT_FALSE(await(raft(leader).add_voter(moved, {}, WithoutMajority::proceed)));
+  EXPECT_EQ(*status(leader).latest_configuration.configuration.find(moved.id), moved);
+}
+
 TEST_P(Membership, ADemotedLeaderHandsOverAndCanGetItsVoteBack) {
   found({});
   const std::size_t demoted = wait_for_leader();

@@ -191,10 +191,12 @@ Future<LogIndex> Raft::read_index_for(ServerId follower, Term term) {
                             core::Confirmation{.follower = std::move(follower), .term = term}});
 }
 
-Future<LogIndex> Raft::add_voter(Server server, LogIndex based_on) {
-  return inner_->submit(driver::ChangeCall{
-      {.kind = ChangeKind::add_voter, .server = std::move(server), .based_on = based_on},
-      inner_->promise<LogIndex>()});
+Future<LogIndex> Raft::add_voter(Server server, LogIndex based_on, WithoutMajority rule) {
+  return inner_->submit(driver::ChangeCall{{.kind = ChangeKind::add_voter,
+                                            .server = std::move(server),
+                                            .based_on = based_on,
+                                            .is_forced = rule == WithoutMajority::proceed},
+                                           inner_->promise<LogIndex>()});
 }
 
 Future<LogIndex> Raft::add_nonvoter(Server server, LogIndex based_on) {

@@ -34,7 +34,7 @@ struct CommandWithExtensions {
   std::uint64_t level = 1;
 };
 
-/// What the leader does with a removal or demotion after which it would reach no majority.
+/// What the leader does with a change of the voters after which it may reach no majority.
 enum class WithoutMajority : std::uint8_t {
   refuse,
   proceed  ///< the cluster then takes no writes until a majority of the remaining voters runs
@@ -185,7 +185,9 @@ class Raft {
   /// add_voter makes a new server a nonvoter, and gives it the vote once it has the data. The
   /// server stays a nonvoter if it is silent for 25 s, needs more than an hour or has too low a
   /// Config::level, or if the leader changes; then call add_voter again.
-  Future<LogIndex> add_voter(Server server, LogIndex based_on);     ///< or changes its address
+  /// For a member, both calls change its address.
+  Future<LogIndex> add_voter(Server server, LogIndex based_on,
+                             WithoutMajority rule = WithoutMajority::refuse);
   Future<LogIndex> add_nonvoter(Server server, LogIndex based_on);  ///< a voter keeps its vote
   /// These two first wait for earlier calls of add_voter; after 20 s they fail with busy. A leader
   /// that loses its vote hands over. After a demotion it goes on as a nonvoter.
