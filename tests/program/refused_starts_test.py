@@ -109,7 +109,7 @@ class RefusedStarts(ProgramTest):
         cluster.running["n1"].wait_line("now Leader")
         self.assertEqual(cluster.client("n1")("GET", "k"), "v")
 
-    def test_the_advice_for_a_lost_marker_or_snapshot_keeps_all_keys(self):
+    def test_the_advice_for_a_lost_marker_and_the_repair_of_a_snapshot_keep_all_keys(self):
         cluster = self.server_with_a_key()
         self.assertEqual(cluster.client("n1")("SAVE"), "OK")
         self.assertEqual(cluster.client("n1")("SET", "later", "w"), "OK")
@@ -123,9 +123,8 @@ class RefusedStarts(ProgramTest):
         (data / "proa-format").write_text(line + "\n")
         (state,) = data.glob("snapshots/*/state.bin")
         state.write_bytes(bytes(state.stat().st_size))
-        self.refused(cluster.command("n1"), FAILED, "hint: the log has all their entries")
-        state.parent.rename(self.directory / "aside")
-        cluster.start_all()
+        cluster.start("n1").wait_line("repairs itself from its log")
+        cluster.running["n1"].wait_line("ready")
         cluster.running["n1"].wait_line("now Leader")
         self.assertEqual(cluster.client("n1")("MGET", "k", "later"), ["v", "w"])
 
