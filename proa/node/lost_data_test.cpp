@@ -65,10 +65,10 @@ TEST_F(LostData, OnTheOnlyServerRefusesCommandsUntilTheFilesAreBack) {
 
 TEST_F(LostData, OnAllServersLeavesALeaderForReads) {
   found_movable("abc");
+  const std::string leader = wait_for_leader();
   for (const auto& [name, stable] : stables)
     stable->is_moved = true;
-  run_for(10s);
-  const std::string leader = wait_for_leader();
+  run_for(1s);
   for (int step = 0; step < 30; ++step) {
     expect_only_reads(leader);
     run_for(400ms);

@@ -9,6 +9,9 @@
 namespace proa::driver {
 namespace {
 
+/// The other servers may have lost their files at the same moment, and must have time to say so.
+/// Otherwise no server would lead afterwards, since none of them votes.
+constexpr Duration kFirstHandOverAfter = std::chrono::seconds{1};
 constexpr Duration kHandOverPause = std::chrono::seconds{5};
 
 }  // namespace
@@ -33,6 +36,7 @@ void DataWatch::ask() {
 void DataWatch::on_answer(bool is_lost) {
   check_at_ = parts_.runtime->now() + kCheckPause;
   if (std::exchange(is_lost_, is_lost) == is_lost) return;
+  hand_over_at_ = parts_.runtime->now() + kFirstHandOverAfter;
   turn_.request_turn();
   if (!is_lost) return log(*parts_.logger, LogLevel::info, "the files of this server are back");
   log(*parts_.logger, LogLevel::error,
