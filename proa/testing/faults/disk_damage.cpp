@@ -174,6 +174,7 @@ std::vector<DiskPlace> DiskDamage::at_rest(Damage kind, std::size_t server) cons
   // The remains of a write would be taken for the last batch.
   const bool may_be_torn = shadow.log_is_torn || shadow.log_in_flight || shadow.prefix_in_flight;
   if (kind <= Damage::older_batch && may_be_torn) return {};
+  if (kind == Damage::term_and_vote && !shadow.runs) return {};  // a crash may have torn one copy
   if (kind == Damage::snapshot && options_.spares_snapshots) return {};
   if (kind == Damage::last_batch) return last_batch_at_rest(disk, kLogDirectory);
   if (kind == Damage::older_batch) return log_at_rest(disk, kLogDirectory);

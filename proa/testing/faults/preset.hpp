@@ -8,7 +8,7 @@ namespace proa::testing {
 enum class Preset : std::uint8_t {
   calm,           ///< none; only the order of events differs from seed to seed
   flaky_network,  ///< lost, late and repeated messages, cut links, partitions
-  dying_disks,    ///< power cuts at any write, torn sectors, errors, full and slow disks
+  dying_disks,    ///< power cuts at any write, torn sectors, damage, errors, full and slow disks
   everything,     ///< both, and paused processes, membership changes and leadership transfers
 };
 
