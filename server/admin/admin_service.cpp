@@ -95,7 +95,11 @@ Future<LogIndex> add_voter(const std::shared_ptr<Context>& context, Server serve
   }
   Future<LogIndex> shared = calls.emplace_back(context->runtime).future();
   if (calls.size() > 1) return shared;
-  context->raft.add_voter(std::move(server), based_on)
+  // A voter only moves, and each caller has reached it at the new address.
+  const bool moves = context->raft.status().latest_configuration.configuration.has_vote(server.id);
+  context->raft
+      .add_voter(std::move(server), based_on,
+                 moves ? WithoutMajority::proceed : WithoutMajority::refuse)
       .then([context, vote](const Result<LogIndex>& index) {
         auto ended = context->vote_calls.extract(vote);
         for (Promise<LogIndex>& call : ended.mapped())

@@ -53,7 +53,7 @@ class WaitingVote : public ::testing::Test {
       });
     };
     runtime->run_on_loop(task);
-    ASSERT_TRUE(cluster.run_for(1s));
+    ASSERT_TRUE(cluster.run_for(200ms));  // add_voter waits 25 s for a silent server
   }
   void ask_for_vote(const std::string& address = "absent:1") {
     const Server added{.suffrage = Suffrage::voter, .id = {"new"}, .address = {address}};
