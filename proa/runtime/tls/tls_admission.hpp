@@ -31,7 +31,7 @@ class Admission {
   void set_members(const ConfigurationAt& latest);
   /// The configuration of another server counts too, until this one has a configuration as new.
   void add_reported(ConfigurationAt reported);
-  /// A leader may have appended a removal that nobody else has, and the removed server may lead by
+  /// A leader may have appended a removal that only its log has, and the removed server may lead by
   /// now. So a server counts if half of the voters still have it in an older configuration, which
   /// cannot be after a committed removal.
   void add_older(const ServerAddress& from, Configuration older) {
