@@ -241,7 +241,8 @@ class Cluster:
     def start(self, name: str, *flags: str) -> Process:
         """As an operator, it names the former address of a server that has another one now."""
         port = self.member(name).peers
-        if (last := self._last_ports.get(name, port)) != port:
+        last = self._last_ports.get(name, port)
+        if last != port and (self.member(name).data / "identity").exists():
             flags = ("--moved-from", f"127.0.0.1:{last}", *flags)
         self._last_ports[name] = port
         self.running[name] = Process(self.command(name, *flags))
