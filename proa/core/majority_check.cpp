@@ -9,7 +9,7 @@ namespace proa::core {
 namespace {
 
 /// Why this voter could not help to commit a change; empty if it could.
-std::string why_missing(const Server& voter, const Leader& leader) {
+std::string why_missing(const Server& voter, const Leader& leader, LogIndex last_index) {
   PROA_ASSERT(leader.check.has_value());
   const auto peer = std::ranges::find(leader.peers, voter.id,
                                       [](const Progress& each) { return each.server.id; });
@@ -20,6 +20,8 @@ std::string why_missing(const Server& voter, const Leader& leader) {
   if (peer->acknowledged_round < leader.check->round) return name + " cannot be reached";
   if (peer->lacks_state()) return name + " has other data";
   if (peer->match_index < leader.check->log_end) return name + " lags";
+  // It acknowledges the entries before its snapshot, which a restore or a recovery has left.
+  if (last_index < peer->last_log) return name + " has other data";
   return {};
 }
 
@@ -71,7 +73,7 @@ std::optional<Error> Consensus::obstacle_to(const Leader& leader, const ChangeRe
   std::string missing;
   for (const Server& voter : changed.servers) {
     if (voter.suffrage != Suffrage::voter) continue;
-    const std::string why = voter.id == self() ? "" : why_missing(voter, leader);
+    const std::string why = voter.id == self() ? "" : why_missing(voter, leader, last_index());
     if (why.empty()) {
       ++ready;
     } else if (!has_vote(voter.id)) {

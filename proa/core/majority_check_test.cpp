@@ -47,15 +47,18 @@ TEST_F(CheckedChange, APeerThatStoresNoEntriesDoesNotCount) {
   expect_refusal("c lags");
 }
 
-// The leader has the only state that the peer could get.
-TEST_F(CheckedChange, APeerThatWaitsForAStateDoesNotCount) {
-  leader = leader_of_members(voters({a, b}));
-  ask(ChangeKind::remove_server, voter(a));
-  const AppendEntriesReply reply{.term = {2}, .success = true, .state_needed = {2}};
-  now = now + 2000ms;
-  leader.step(now, replied(b, reply, {.term = {2}, .round = {1}, .kind = SentKind::heartbeat}));
-  errors = {leader.take_effects().complete.at(0).error.value()};
-  expect_refusal("b has other data");
+// The peer waits for a state, or has a snapshot that ends after the leader's log.
+TEST_F(CheckedChange, APeerWithOtherDataDoesNotCount) {
+  for (const AppendEntriesReply& reply :
+       {AppendEntriesReply{.term = {2}, .success = true, .state_needed = {2}},
+        AppendEntriesReply{.term = {2}, .last_log = {50}, .success = true}}) {
+    leader = leader_of_members(voters({a, b}));
+    ask(ChangeKind::remove_server, voter(a));
+    leader.step(now + 2000ms,
+                replied(b, reply, {.term = {2}, .round = {1}, .kind = SentKind::heartbeat}));
+    errors = {leader.take_effects().complete.at(0).error.value()};
+    expect_refusal("b has other data");
+  }
 }
 
 TEST_F(CheckedChange, ALeaderDoesNotCountForItsOwnRemoval) {
