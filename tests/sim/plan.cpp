@@ -85,6 +85,7 @@ void draw_agreement(Choices random, Plan& plan) {
   const bool is_regular = plan.cluster.config.digest_interval < plan.at_least;
   if (!plan.has_digests || !goes_wrong || !is_regular || plan.restores.are_interrupted) return;
   plan.wrong_state = server;
+  plan.nemesis.damage.only = server;  // or two of three would need a repair
   plan.cluster.snapshots_are_equal = false;
   plan.nemesis.weights[static_cast<std::size_t>(testing::Move::recover)] = 0;
 }

@@ -37,7 +37,7 @@ class CheckedFsm final : public Fsm {
     PROA_TRY(inner_->restore(source, last));
     const LogPosition opened = invariants_->shadow(server_).opened;
     if (last != opened.index) return {};
-    invariants_->restores(server_);
+    invariants_->restores(server_, inner_->durable_index() != LogIndex{});
     if (Journal* journal = invariants_->journal()) {
       journal->add(Happening::applies, server_, "a snapshot up to " + to_string(opened));
     }

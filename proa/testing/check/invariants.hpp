@@ -145,7 +145,8 @@ class Invariants {
   /// The state machine has got all entries up to `last`, including no-ops and configurations.
   void runs_up_to(std::size_t server, LogIndex last);
   void snapshot_taken(std::size_t) { ++counters_.snapshots_taken; }
-  void restores(std::size_t server);  ///< the snapshot that it opened last
+  /// The snapshot that it opened last. `is_durable`: in a storage of its own.
+  void restores(std::size_t server, bool is_durable = false);
   /// The state of the protocol core after a step, before its effects are carried out.
   struct CoreState {
     bool leads = false;

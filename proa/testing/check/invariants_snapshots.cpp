@@ -169,7 +169,7 @@ void Invariants::starts_with(std::size_t server, LogIndex last) {
 }
 
 // A state machine never goes back behind what this process has applied.
-void Invariants::restores(std::size_t server) {
+void Invariants::restores(std::size_t server, bool is_durable) {
   ServerShadow& at = shadows_[server];
   const LogPosition last = at.opened;
   ++(at.runs ? counters_.snapshots_installed : counters_.snapshots_restored_at_start);
@@ -180,6 +180,7 @@ void Invariants::restores(std::size_t server) {
              to_string(last) + " after it has applied " + to_string(at.applied));
   }
   at.applied = last.index;
+  if (is_durable) at.restored_to_disk = last.index;
   if (at.runs) at.installed = last.index;
   at.stored = {};
   at.run = last.index;

@@ -77,17 +77,18 @@ struct ServerShadow {
   Term acknowledged_in = {};   ///< the newest term in which it confirmed entries
   LogIndex acknowledged = {};  ///< the last entry it confirmed in that term
 
-  LogPosition snapshot = {};      ///< end of the newest durable snapshot
-  LogIndex snapshot_needs = {};   ///< its SnapshotMeta::catch_up_to
-  LogPosition opened = {};        ///< end of the snapshot that was opened last
-  bool corrupted = false;         ///< its disk was damaged at some time
-  bool may_lose = false;          ///< the latest damage is not repaired yet
-  bool removes_snapshot = false;  ///< a crash may come before or after the removal
-  bool restore_asked = false;     ///< a user called restore() on this process
-  bool wiped = false;             ///< it lost its data after its removal, and kept its id
-  bool log_is_torn = false;       ///< a start has found an incomplete batch, and no write followed
-  bool has_wrong_state = false;   ///< a fault has changed its state machine at some time
-  std::uint64_t level_max = 1;    ///< the highest Config::level of its processes
+  LogPosition snapshot = {};       ///< end of the newest durable snapshot
+  LogIndex snapshot_needs = {};    ///< its SnapshotMeta::catch_up_to
+  LogPosition opened = {};         ///< end of the snapshot that was opened last
+  bool corrupted = false;          ///< its disk was damaged at some time
+  bool may_lose = false;           ///< the latest damage is not repaired yet
+  bool removes_snapshot = false;   ///< a crash may come before or after the removal
+  bool restore_asked = false;      ///< a user called restore() on this process
+  bool wiped = false;              ///< it lost its data after its removal, and kept its id
+  bool log_is_torn = false;        ///< a start has found an incomplete batch, and no write followed
+  bool has_wrong_state = false;    ///< a fault has changed its state machine at some time
+  LogIndex restored_to_disk = {};  ///< end of the last snapshot in an own storage
+  std::uint64_t level_max = 1;     ///< the highest Config::level of its processes
   /// Where its durable log ended before damage took entries away, until it reaches there again.
   std::optional<LogPosition> lost = {};
 

@@ -85,6 +85,7 @@ std::size_t DiskDamage::draw_server() {
   const std::size_t drawn = any_server();
   const bool prefers_leader = random_.percent(30);
   const bool prefers_down = random_.percent(30);
+  if (options_.only) return *options_.only;
   if (victim_ && is_damaged(victim_->server)) return victim_->server;
   if (prefers_leader) return cluster_.leader().value_or(drawn);
   for (std::size_t step = 0; prefers_down && step < cluster_.size(); ++step) {
@@ -175,7 +176,11 @@ std::vector<DiskPlace> DiskDamage::at_rest(Damage kind, std::size_t server) cons
   const bool may_be_torn = shadow.log_is_torn || shadow.log_in_flight || shadow.prefix_in_flight;
   if (kind <= Damage::older_batch && may_be_torn) return {};
   if (kind == Damage::term_and_vote && !shadow.runs) return {};  // a crash may have torn one copy
-  if (kind == Damage::snapshot && options_.spares_snapshots) return {};
+  // A start refuses such a state (docs/internals/storage.md).
+  const bool is_only_on_own_disk =
+      shadow.restored_to_disk == shadow.snapshot.index &&
+      shadow.log.term_at(shadow.snapshot.index) != shadow.snapshot.term;
+  if (kind == Damage::snapshot && (options_.spares_snapshots || is_only_on_own_disk)) return {};
   if (kind == Damage::last_batch) return last_batch_at_rest(disk, kLogDirectory);
   if (kind == Damage::older_batch) return log_at_rest(disk, kLogDirectory);
   if (kind == Damage::term_and_vote) return stable_at_rest(disk, kStableFile);

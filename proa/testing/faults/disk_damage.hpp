@@ -32,6 +32,7 @@ struct DamageOptions {
   /// the caller must allow that.
   bool loses_open_logs = false;
   bool spares_snapshots = false;
+  std::optional<std::size_t> only = {};  ///< the server that is damaged; default: any
 };
 
 /// Each kind of damage is on in about two of five seeds; in about a quarter of them none is.

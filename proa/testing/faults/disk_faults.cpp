@@ -125,7 +125,9 @@ void DiskFaults::operation_failed(std::size_t server, DiskFault::Kind kind) {
 bool DiskFaults::count_stop(std::size_t server, const Error& why) {
   if (damage_.has_lost_open_log(server)) return true;
   if (has_other_reason_ && has_other_reason_(server, why)) return true;
-  if (why.code != Errc::io_error || !last_failures_[server]) return false;
+  // The error may be added to another one, such as a state machine's refusal of a snapshot.
+  const bool names_disk = why.code == Errc::io_error || why.detail.contains("input/output error");
+  if (!names_disk || !last_failures_[server]) return false;
   switch (*last_failures_[server]) {
     case DiskFault::Kind::sync_error:
       ++counters_.stopped_by_sync;
