@@ -161,6 +161,7 @@ class Invariants {
     std::optional<ClusterId> cluster = {};     ///< HardState::cluster
     Term snapshot_term = {};
     Repair repair = Repair::none;
+    std::optional<LogIndex> durable = {};
   };
   void core_state(std::size_t server, const CoreState& state);
   void process_ended(std::size_t server);

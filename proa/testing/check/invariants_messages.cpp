@@ -181,6 +181,7 @@ void Invariants::core_state(std::size_t server, const CoreState& state) {
   if (is_new) by.catches_up_to = last_committed();
   if (is_new) started_from(by, {.term = state.snapshot_term, .index = state.snapshot});
   by.adopted = state.snapshot;
+  by.known_durable = state.durable;
   by.leads_from = state.catch_up_to;
   if (state.asks_for_votes && state.last && *state.last < state.catch_up_to) {
     violated("no campaign with a log known to be old: " + by.id.value + " has " +

@@ -13,7 +13,8 @@ void Invariants::disk_damaged(std::size_t server) {
 
 /// Called before the shadow loses anything. What the server has confirmed still counts for commits.
 void Invariants::note_loss(ServerShadow& at) {
-  const LogIndex last = at.log.last();
+  const LogIndex known = at.known_durable.value_or(at.log.last());
+  const LogIndex last = at.log.term_at(known) ? known : at.log.last();
   const Term term = at.log.term_at(last).value_or(at.snapshot.term);
   lost_.push_back(at);
   at.lost = std::max(at.lost.value_or(LogPosition{}), LogPosition{.term = term, .index = last});

@@ -89,6 +89,8 @@ struct ServerShadow {
   bool has_wrong_state = false;    ///< a fault has changed its state machine at some time
   LogIndex restored_to_disk = {};  ///< end of the last snapshot in an own storage
   std::uint64_t level_max = 1;     ///< the highest Config::level of its processes
+  /// Its core was never told of a durable entry after this one, so it has confirmed none.
+  std::optional<LogIndex> known_durable = {};
   /// Where its durable log ended before damage took entries away, until it reaches there again.
   std::optional<LogPosition> lost = {};
 

@@ -43,6 +43,7 @@ class CoreProbe final : public driver::Probe {
         .cluster = view.cluster,
         .snapshot_term = view.snapshot.term,
         .repair = view.repair,
+        .durable = view.durable_index,
     };
     if (revision_ != view.configurations_revision) {
       revision_ = view.configurations_revision;
