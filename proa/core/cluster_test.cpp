@@ -80,6 +80,22 @@ TEST(Cluster, IsNotLedWithTheConfigurationOfASnapshotThatTheLeaderTookEarlierInI
   EXPECT_EQ(server.view().catch_up_to, LogIndex{12});
 }
 
+// After damage to that leader, no other server may have these entries.
+TEST(Cluster, MayBeLedByAMemberThatHasJustGotASnapshotOfAnEarlierTerm) {
+  const SnapshotMeta snapshot{.last = {{1}, {9}}, .configuration = {voters({a, b, c}), {1}}};
+  Consensus server{t0,
+                   options_for({}),
+                   {.hard_state = {.term = {1}},
+                    .log = {.log = entries_of({1, 1}, {1}, {{voters({a, b, c}), {1}}})}}};
+  server.step(
+      t0, received(InstallSnapshotRequest{.term = {5}, .leader = sender(b), .snapshot = snapshot}));
+  server.take_effects();
+  server.step(t0, SnapshotInstalled{.id = {1}});
+  take_and_persist(server);
+  server.step(late(), DeadlineReached{});
+  EXPECT_EQ(server.view().role, Role::candidate);
+}
+
 // Its log may belong to another cluster than the sender.
 TEST(Cluster, IsNotTakenOverByAServerWithEntries) {
   Consensus server = test::server({});

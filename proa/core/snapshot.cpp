@@ -94,8 +94,8 @@ void Consensus::on(Instant now, const SnapshotInstalled& installed) {
   const Installing done = *std::exchange(installing_, std::nullopt);
   if (!installed.error) {
     end_state_repair(done.snapshot.last.index);
-    adopt_snapshot(done.snapshot);
     learn_from(done.snapshot);
+    adopt_snapshot(done.snapshot);
     last_contact_ = now;
     reset_election_deadline(now, options_.heartbeat_timeout);
   }
@@ -117,10 +117,14 @@ SnapshotMeta stored_snapshot(const InstallSnapshotRequest& request) {
   return snapshot;
 }
 
-/// Also at a start: after a crash the snapshot may be durable and the hard state not.
+/// Before the snapshot replaces the log. Also at a start: after a crash the snapshot may be durable
+/// and the hard state not. Only a server that began without data has to catch up. Any other one may
+/// be the only server that can lead after damage to its leader.
 void Consensus::learn_from(const SnapshotMeta& snapshot) {
   adopt_cluster(snapshot.cluster);
-  if (snapshot.catch_up_to != LogIndex{}) note_cluster_commit(snapshot.catch_up_to, true);
+  const bool is_new = last_index() == LogIndex{} && !hard_state_.repair_floor;
+  if (is_new || hard_state_.catch_up_to != LogIndex{})
+    note_cluster_commit(snapshot.catch_up_to, true);
 }
 
 /// The state machine has the snapshot's state. If the log has the last entry of the snapshot, later

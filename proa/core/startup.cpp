@@ -93,6 +93,8 @@ Result<void> check(const StoredState& stored) {
 
 void Consensus::load(const StoredState& stored) {
   snapshot_ = last_of(stored.snapshot);
+  cluster_commit_ = hard_state_.catch_up_to;
+  if (stored.snapshot) learn_from(*stored.snapshot);
   for (const ConfigurationAt& at : stored.log.log.configurations) {
     if (configurations_.latest().index < at.index) configurations_.append(at);
   }
@@ -112,9 +114,7 @@ void Consensus::load(const StoredState& stored) {
   // cannot have voted in a term that it never saved, so it may enter it.
   if (term() < snapshot_.term) enter_term(snapshot_.term, std::nullopt);
   begin_repair(stored.log);
-  cluster_commit_ = hard_state_.catch_up_to;
   end_catch_up_if_complete();
-  if (stored.snapshot) learn_from(*stored.snapshot);
 }
 
 void Consensus::end_catch_up_if_complete() {
