@@ -18,7 +18,7 @@ std::uint64_t digest_with(const std::vector<std::pair<std::string_view, std::str
 
 TEST(StoreDigest, DependsOnKeysAndValuesButNotOnTheirOrder) {
   const std::uint64_t digest = digest_with({{"a", "1"}, {"b", "2"}});
-  EXPECT_EQ(digest, 0U) << "released servers compare this number";
+  EXPECT_EQ(digest, 4765659491675260347U) << "released servers compare this number";
   EXPECT_EQ(digest_with({{"b", "0"}, {"b", "2"}, {"a", "1"}}), digest);
   EXPECT_NE(digest_with({{"a", "2"}, {"b", "1"}}), digest);
   EXPECT_NE(digest_with({{"a1", ""}, {"b", "2"}}), digest);

@@ -140,7 +140,7 @@ inline constexpr MetricInfo kLogBytes{"proa.log.bytes", gauge, "Size of the log 
 inline constexpr MetricInfo kLogFull{"proa.log.full", gauge,
                                      "1: the disk is so full that a leader refuses commands"};
 inline constexpr MetricInfo kRepairs{
-    "proa.repairs", counter, "Repairs after damage or divergence that this server has begun"};
+    "proa.repairs_total", counter, "Repairs after damage or divergence that this server has begun"};
 inline constexpr MetricInfo kRepairing{"proa.repairing", gauge, "1 during such a repair"};
 inline constexpr MetricInfo kDiverged{
     "proa.diverged", gauge, "1 while the state of this server differs from that of the majority"};

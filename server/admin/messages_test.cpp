@@ -33,6 +33,8 @@ TEST(AdminMessages, AStatusDecodesAsEncodedAndNotTruncated) {
   status.raft.leader = Server{.id = {"a#1"}, .address = {"h:1"}};
   status.raft.last_log = {.term = {7}, .index = {100}};
   status.raft.applied_index = {99};
+  status.raft.repair = Repair::diverged;
+  status.raft.digest = {.index = {90}, .value = 5};
   status.raft.latest_configuration = {.configuration = two_servers(), .index = {4}};
   const SharedBytes bytes = encode(status);
   const ServerStatus read = decode_status(bytes).value();
@@ -44,8 +46,12 @@ TEST(AdminMessages, AStatusDecodesAsEncodedAndNotTruncated) {
   EXPECT_EQ(read.contact_milliseconds, 18U);
   EXPECT_TRUE(equal(encode(read), bytes));
   EXPECT_EQ(read.raft.cluster, ClusterId{12});
+  EXPECT_EQ(read.raft.repair, Repair::diverged);
+  EXPECT_EQ(read.raft.digest, status.raft.digest);
+  const std::size_t of_older_version = bytes.size() - 33;
   for (std::size_t size = 0; size < bytes.size(); ++size)
-    EXPECT_FALSE(decode_status(bytes.view().first(size))) << size;
+    EXPECT_EQ(decode_status(bytes.view().first(size)).has_value(), size == of_older_version)
+        << size;
 }
 
 TEST(AdminMessages, AKindOfANewerVersionIsRefused) {
