@@ -196,6 +196,8 @@ class Cluster::Inner {
   }
 
   World with_fsm(World world) {
+    // Only a snapshot replaces entries that cannot be read.
+    if (!workload_.make_fsm()->snapshot()) world.nemesis.damage = {};
     if (options_.tell) {
       journal_.on_event([this](const JournalEvent& event) {
         if (options_.tell_everything || is_important(event)) options_.tell(to_string(event));
