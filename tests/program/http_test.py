@@ -112,7 +112,7 @@ class Http(HttpTest):
         self.wait_ready(address)
         self.assertEqual(metrics_of(address)["proa_data_lost"], 0)
         shutil.rmtree(cluster.member("n1").data)
-        cluster.running["n1"].wait_line("take a backup now")
+        cluster.running["n1"].wait_line("was deleted, moved or replaced")
         self.assertEqual(metrics_of(address)["proa_data_lost"], 1)
         self.assertRegex(cluster.change("status").stdout, r"(?s)DEGRADED.*n1 +leader +lost")
 
