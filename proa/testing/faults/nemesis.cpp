@@ -326,12 +326,16 @@ void Nemesis::tear_only_with_all_voters() {
 void Nemesis::recover() {
   std::size_t best = 0;
   Term led{};
+  std::uint64_t level = 1;
   for (std::size_t server = 0; server < cluster_.size(); ++server) {
     if (last_position(best) < last_position(server)) best = server;
     led = std::max(led, cluster_.invariants().shadow(server).led);
+    level = std::max(level, cluster_.invariants().shadow(server).latest.level);
   }
   if (cluster_.invariants().shadow(best).hard_state.term < led) return;
-  if (damage_.is_damaged(best)) return;
+  Config config = cluster_.options().config;
+  if (cluster_.options().adjust_config) cluster_.options().adjust_config(best, config);
+  if (damage_.is_damaged(best) || config.level < level) return;
   left_behind_.reset();  // or it would start again at once
   for (std::size_t server = 0; server < cluster_.size(); ++server)
     cluster_.crash(server, Crash::process);
