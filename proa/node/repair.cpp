@@ -99,6 +99,13 @@ bool is_beyond_repair(const Remains& remains, const Fsm& fsm, bool loads_itself)
   return has_lost_votes || std::ranges::any_of(remains.damaged, was_restored);
 }
 
+/// A new server has stored its leader's snapshot, and has not noted the members yet.
+bool was_being_filled(const Remains& remains, const ServerId& self) {
+  const bool has_no_entries = remains.log && remains.log->log.entries.last == LogIndex{};
+  return has_no_entries && remains.hard_state.term != Term{} && !remains.damaged.empty() &&
+         driver::has_other_voter(remains.damaged.front().configuration.configuration, self);
+}
+
 std::string without_advice(std::string detail) {
   detail.resize(
       std::min({detail.size(), detail.find(kDamageAdvice), detail.find(kLogIsEnoughAdvice)}));
@@ -124,7 +131,8 @@ Result<void> begin_repair(const RaftParts& parts, const Error& damage, bool load
   if (!remains) return fail(remains.error().code == Errc::io_error ? remains.error() : damage);
   if (is_beyond_repair(*remains, *parts.fsm, loads_itself)) return fail(damage);
   PROA_TRY(const bool complete, is_complete(*remains, *parts.stable));
-  PROA_TRY(const bool gets_help, driver::has_other_voter(*parts.stable));
+  PROA_TRY(const bool has_noted_voter, driver::has_other_voter(*parts.stable));
+  const bool gets_help = has_noted_voter || was_being_filled(*remains, parts.config.local_id);
   const bool can_help = complete
                             ? !remains->snapshot && !remains->damaged.empty()
                             : gets_help && (remains->keeps_log() || parts.logs->can_set_aside());
@@ -150,8 +158,7 @@ void warn_of_missing_entries(Logger& logger, const HardState& state, const LogSu
     driver::log(logger, LogLevel::warn,
                 "this server repairs itself from the other servers, and does not campaign until it "
                 "has its entries again; check its disk. If half of the voters or more are damaged, "
-                "none may "
-                "lead: then recover the cluster, or restore a backup");
+                "none may lead: then recover the cluster, or restore a backup");
   }
   if (!log.torn_up_to) return;
   const std::string end =

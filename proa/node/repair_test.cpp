@@ -172,6 +172,21 @@ TEST_F(Repair, ReplacesADamagedSnapshotThatTheLogNeeds) {
 }
 
 // A start does not read the entries of a full segment, unless it applies them.
+// Such a server has not written to its log yet, so only that snapshot names the other voters.
+TEST_F(Repair, ReplacesTheDamagedFirstSnapshotOfANewServer) {
+  found_on_disks("abc");
+  crash(hurt);
+  {
+    const Storage storage = storage_of(hurt);
+    ASSERT_TRUE(storage.stable->open());
+    ASSERT_TRUE(storage.stable->set(std::array{KeyValue{.key = driver::kOtherVoterKey},
+                                               KeyValue{.key = driver::kLogBegunKey}}));
+  }
+  remove_folder(hurt, "/data/log");
+  damage("state.bin", 0);
+  expect_repair();
+}
+
 TEST_F(Repair, GoesOnWhenAStartCannotApplyDamagedEntries) {
   found_on_disks("abc");
   std::string text = "xyz";
