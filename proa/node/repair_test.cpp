@@ -190,7 +190,7 @@ TEST_F(Repair, ReplacesTheDamagedFirstSnapshotOfANewServer) {
 TEST_F(Repair, GoesOnWhenAStartCannotApplyDamagedEntries) {
   found_on_disks("abc");
   std::string text = "xyz";
-  for (; text.size() < 30; text += "z")
+  for (; text.size() < 30; text += 'z')
     write("z");
   ASSERT_TRUE(all_hold(text));
   run_for(1s);

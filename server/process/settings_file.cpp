@@ -87,8 +87,9 @@ Result<std::string> read_text(const std::string& path, const std::string& kind) 
   std::size_t count = 0;
   while (file != nullptr && (count = std::fread(buffer.data(), 1, buffer.size(), file.get())) > 0) {
     text.append(buffer.data(), count);
-    if (text.size() > kTextBytesMax) return invalid_file(path + " is too large for a " + kind);
+    if (text.size() > kTextBytesMax) break;
   }
+  if (text.size() > kTextBytesMax) return invalid_file(path + " is too large for a " + kind);
   if (file == nullptr || std::ferror(file.get()) != 0) {
     return refused(Errc::io_error, "cannot read the " + kind + " " + path + ": " +
                                        std::strerror(errno) +

@@ -53,6 +53,13 @@ bool is_step(const QueuedCommand& queued) {
   return std::holds_alternative<DataCommand>(queued.command->run) && queued.refusal.empty();
 }
 
+std::vector<kv::WatchedKey> keys_watched_in(const Session& session) {
+  std::vector<kv::WatchedKey> keys;
+  for (const WatchedByClient& one : session.watched)
+    keys.push_back({.key = one.key, .version = one.version});
+  return keys;
+}
+
 }  // namespace
 
 void ClientConnection::queue_in_transaction(const CommandSpec& command) {
@@ -160,7 +167,7 @@ bool ClientConnection::execute_transaction() {
   ExpectedReply expected = expected_reply_to_exec();
   if (has_local) expected.held_bytes = 0;  // these commands may take many turns
   std::size_t restored_bytes = 0;
-  kv::TransactionCommand command;
+  kv::TransactionCommand command{.watched = keys_watched_in(session_)};
   command.steps.reserve(commands.size());
   std::vector<DataRequest> requests;
   requests.reserve(commands.size());
@@ -182,9 +189,6 @@ bool ClientConnection::execute_transaction() {
       return true;
     }
   }
-  for (const WatchedByClient& one : session_.watched)
-    command.watched.push_back({.key = one.key, .version = one.version});
-
   const bool needs_log = !command.steps.empty() || !command.watched.empty();
   const bool has_all_replies = command.steps.size() == commands.size();
   const kv::Command whole = std::move(command);
