@@ -16,7 +16,7 @@ namespace proa {
 namespace {
 
 class OpenedServers : public ::testing::Test {
- protected:
+ public:
   static constexpr Duration kLimit = std::chrono::seconds{60};
 
   struct Sum : ValueFsm<std::int64_t> {

@@ -192,7 +192,8 @@ void SnapshotTaker::start_next(bool data_is_lost) {
   const Instant earliest = due_ ? retry_at_ : std::max(retry_at_, replace_at_);
   if (waiting_.empty() && parts_.runtime->now() < earliest) return;
   const SnapshotPoint point = current_point_();
-  const bool has_news = replaces_ || data_is_lost || point.newest.index < point.applied.index;
+  const bool lacks_files = data_is_lost && point.applied.index != LogIndex{};
+  const bool has_news = replaces_ || lacks_files || point.newest.index < point.applied.index;
   if (has_news) return point.has_configuration() ? begin(point.newest) : void();
   due_ = false;
   complete(std::exchange(waiting_, {}),
