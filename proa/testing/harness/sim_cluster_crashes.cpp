@@ -88,8 +88,8 @@ void SimCluster::start_refused(std::size_t server, const Error& why) {
 /// Destroys everything in the process.
 void SimCluster::end_process(std::size_t server) {
   Machine& machine = *machines_[server];
-  if (machine.process == nullptr) return;
   std::erase(crashed_, server);
+  if (machine.process == nullptr) return;
   if (options_.journal != nullptr) {
     options_.journal->ended(
         server, machine.crash_kind == Crash::power ? "the power is cut" : "the process is killed");
