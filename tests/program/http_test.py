@@ -5,9 +5,10 @@ import pathlib
 import shutil
 import signal
 import socket
+import time
 
 from harness import FAILED, USAGE, ProgramTest, main
-from servers import ask
+from servers import WAIT, ask
 
 
 def metrics_of(address):
@@ -113,7 +114,9 @@ class Http(HttpTest):
         self.assertEqual(metrics_of(address)["proa_data_lost"], 0)
         shutil.rmtree(cluster.member("n1").data)
         cluster.running["n1"].wait_line("was deleted, moved or replaced")
-        self.assertEqual(metrics_of(address)["proa_data_lost"], 1)
+        deadline = time.monotonic() + WAIT
+        while metrics_of(address)["proa_data_lost"] != 1:
+            self.assertLess(time.monotonic(), deadline)
         self.assertRegex(cluster.change("status").stdout, r"(?s)DEGRADED.*n1 +leader +lost")
 
     def test_a_snapshot_that_fails_is_counted(self):
