@@ -160,7 +160,7 @@ class Upgrade:
         print(f"{ADDED} was added and got a snapshot from {from_leader}", flush=True)
 
     def remove_added(self) -> None:
-        removed = self.cluster.run("member", "remove", ADDED)
+        removed = self.cluster.run("member", "remove", ADDED, "--force")  # an old leader checks no quorum
         expect(removed.returncode == OK, removed.stderr)
         self.cluster.kill(ADDED)
         shutil.rmtree(self.cluster.members.pop().data)
