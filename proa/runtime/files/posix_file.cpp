@@ -97,12 +97,15 @@ Result<std::uint64_t> PosixFile::size() const {
   return static_cast<std::uint64_t>(facts.st_size);
 }
 
+/// Asks for no times: after that Linux gives the next write a new one, and writes the inode.
 std::optional<bool> PosixFile::is_at_path() const {
-  struct stat open = {};
-  struct stat named = {};
-  if (::fstat(fd_.get(), &open) != 0) return std::nullopt;
-  if (::stat(path_.c_str(), &named) == 0)
-    return named.st_dev == open.st_dev && named.st_ino == open.st_ino;
+  struct statx open = {};
+  struct statx named = {};
+  if (::statx(fd_.get(), "", AT_EMPTY_PATH, STATX_INO, &open) != 0) return std::nullopt;
+  if (::statx(AT_FDCWD, path_.c_str(), 0, STATX_INO, &named) == 0) {
+    return named.stx_dev_major == open.stx_dev_major && named.stx_dev_minor == open.stx_dev_minor &&
+           named.stx_ino == open.stx_ino;
+  }
   if (errno == ENOENT || errno == ENOTDIR) return false;
   return std::nullopt;
 }
