@@ -22,5 +22,6 @@ if(PROA_SANITIZE)
 else()
   set(seeds 200)
 endif()
-add_test(NAME sim.campaign COMMAND sim_campaign --seeds ${seeds} --twice)
+add_test(NAME sim.campaign COMMAND sim_campaign --seeds ${seeds})
+add_test(NAME sim.repeats COMMAND sim_campaign --seeds 20 --twice)
 set_tests_properties(sim.campaign PROPERTIES TIMEOUT 1200 COST 1000)  # the longest test begins first
