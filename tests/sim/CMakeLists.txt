@@ -15,13 +15,13 @@ foreach(target sim_campaign sim_parts_test)
     PROA_COVERAGE="${CMAKE_CURRENT_SOURCE_DIR}/coverage.txt" PROA_TAPES="${CMAKE_CURRENT_SOURCE_DIR}/tapes")
 endforeach()
 
-# Each seed runs twice and has to leave the same trace. Under a sanitizer a run takes ten times as
-# long.
+# Under a sanitizer a run takes ten times as long.
 if(PROA_SANITIZE)
   set(seeds 20)
 else()
   set(seeds 200)
 endif()
 add_test(NAME sim.campaign COMMAND sim_campaign --seeds ${seeds})
+# Each seed has to leave the same trace again.
 add_test(NAME sim.repeats COMMAND sim_campaign --seeds 20 --twice)
 set_tests_properties(sim.campaign PROPERTIES TIMEOUT 1200 COST 1000)  # the longest test begins first
