@@ -98,9 +98,9 @@ TEST_F(WithPassword, RequestsAreSmallBeforeTheLogin) {
 }
 
 TEST_F(WithPassword, AClientThatReadsNothingGetsLittleMemoryBeforeTheLogin) {
-  Client& stranger = connect();
-  stranger.reads = false;
-  send(stranger, repeated("PING\r\n", 30'000));
+  Client& without_login = connect();
+  without_login.reads = false;
+  send(without_login, repeated("PING\r\n", 30'000));
   const std::string info = ask(connect(), "AUTH secret\r\nINFO memory\r\n");
   const std::string field = "mem_clients_normal:";
   EXPECT_LT(std::stoul(info.substr(info.find(field) + field.size())), 100'000U);
