@@ -71,6 +71,11 @@ TEST(Tape, LetsClientsFindTheLeaderOnceAllFaultsEnd) {
   EXPECT_EQ(play(file->seed, file->tape, {}).violation, "");
 }
 
+// The leader loses the folder of its snapshots between storing a backup and restoring it.
+TEST(SomeSeeds, StopALeaderThatLosesTheSnapshotOfItsRestore) {
+  EXPECT_EQ(run_seed({.seed = 488074307, .stop_after = kShort}).violation, std::nullopt);
+}
+
 TEST(Journal, ChangesNothing) {
   testing::Journal journal{100};
   const SeedReport told = run_seed({.seed = 5, .journal = &journal, .stop_after = kShort});

@@ -127,6 +127,11 @@ bool DiskDamage::has_lost_open_log(std::size_t server) const {
          victim_->process == cluster_.incarnation(server);
 }
 
+bool DiskDamage::has_lost_snapshot(std::size_t server) const {
+  return victim_ && victim_->server == server && victim_->kind == Damage::lost_snapshot &&
+         victim_->process == cluster_.incarnation(server);
+}
+
 Damage DiskDamage::make(Damage damage, std::size_t server) {
   static constexpr std::array kKinds = {Damage::older_batch, Damage::term_and_vote,
                                         Damage::snapshot};

@@ -57,6 +57,7 @@ class DiskDamage final : public PeriodicInjector {
   bool is_damaged(std::size_t server) const;
   /// The running process has lost files of its log, which is a reason to stop.
   bool has_lost_open_log(std::size_t server) const;
+  bool has_lost_snapshot(std::size_t server) const;  ///< while its present process ran
   const DamageCounters& counters() const { return counters_; }
 
  private:
