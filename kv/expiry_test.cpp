@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 #include "kv/limits.hpp"
 
 // Keys that expire. Each entry of the log has a number and the second at which it was appended.

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 #include "proa/base/checksum.hpp"
 #include "proa/base/random.hpp"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "kv/command.hpp"
+#include "kv/level1/command.hpp"
 
 namespace proa::kv {
 

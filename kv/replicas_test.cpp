@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 #include "proa/base/random.hpp"
 
 // Goal: servers that apply the same entries have the same state, also when one of them began with a

@@ -4,8 +4,8 @@
 #include <set>
 #include <string>
 
-#include "kv/detail/table_reader.hpp"
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/table_reader.hpp"
+#include "kv/level1/test_support.hpp"
 #include "kv/limits.hpp"
 
 namespace proa::kv {

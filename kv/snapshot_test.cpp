@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "kv/detail/snapshot_format.hpp"
-#include "kv/detail/test_support.hpp"
+#include "kv/keys/snapshot_format.hpp"
+#include "kv/level1/test_support.hpp"
 
 namespace proa::kv {
 namespace {

@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
-#include "kv/detail/command_format.hpp"
-#include "kv/detail/command_runner.hpp"
-#include "kv/detail/snapshot_format.hpp"
-#include "kv/detail/table_digest.hpp"
-#include "kv/detail/table_reader.hpp"
+#include "kv/level1/command_format.hpp"
+#include "kv/level1/command_runner.hpp"
+#include "kv/keys/snapshot_format.hpp"
+#include "kv/keys/table_digest.hpp"
+#include "kv/level1/table_reader.hpp"
 #include "kv/limits.hpp"
 
 namespace proa::kv {

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 #include "kv/integer.hpp"
 
 // Goal: the store answers like a map. Method: run random commands over few keys on both. In

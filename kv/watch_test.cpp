@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 
 // Transactions that watch keys. As in Redis, one runs only if no client has changed the key since
 // WATCH, even if its value is the same again.

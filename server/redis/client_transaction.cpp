@@ -3,7 +3,7 @@
 
 #include "kv/limits.hpp"
 #include "server/redis/client_connection.hpp"
-#include "server/redis/command_arguments.hpp"
+#include "kv/level1/command_arguments.hpp"
 
 // MULTI, EXEC, DISCARD and WATCH. The commands on keys are one entry of the log. The others run
 // when it is answered, in their places between the replies. On the leader, a transaction of GETs is

@@ -7,8 +7,8 @@
 
 #include "kv/limits.hpp"
 #include "kv/memory_need.hpp"
-#include "kv/reply.hpp"
-#include "server/redis/data_commands.hpp"
+#include "kv/level1/reply.hpp"
+#include "kv/level1/data_commands.hpp"
 
 namespace proa::server {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <variant>
 
-#include "server/redis/data_commands.hpp"
+#include "kv/level1/data_commands.hpp"
 
 namespace proa::server {
 

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "proa/base/host_port.hpp"
-#include "server/redis/data_commands.hpp"
+#include "kv/level1/data_commands.hpp"
 
 namespace proa::server {
 

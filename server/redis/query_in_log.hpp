@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "kv/command.hpp"
-#include "kv/reply.hpp"
+#include "kv/level1/command.hpp"
+#include "kv/level1/reply.hpp"
 
 namespace proa::server {
 

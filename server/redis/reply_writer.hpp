@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "kv/reply.hpp"
+#include "kv/level1/reply.hpp"
 
 namespace proa::resp {
 

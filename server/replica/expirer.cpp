@@ -4,7 +4,7 @@
 #include <chrono>
 #include <vector>
 
-#include "kv/command.hpp"
+#include "kv/level1/command.hpp"
 #include "kv/limits.hpp"
 #include "kv/unix_time.hpp"
 

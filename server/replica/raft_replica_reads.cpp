@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "kv/command.hpp"
+#include "kv/level1/command.hpp"
 #include "server/replica/fail_all.hpp"
 #include "server/replica/raft_replica.hpp"
 

@@ -3,13 +3,15 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "kv/memory_need.hpp"
-#include "kv/query.hpp"
-#include "kv/reply.hpp"
+#include "kv/events.hpp"
+#include "kv/replies.hpp"
+#include "kv/settings.hpp"
+#include "kv/store.hpp"
 #include "proa/base/fn.hpp"
 #include "proa/base/result.hpp"
 #include "proa/node/status.hpp"
@@ -27,26 +29,33 @@ struct WaitingLimits {
   std::size_t bytes_max = std::size_t{256} << 20;  ///< of commands and keys
 };
 
-using ReplyDone = Fn<void(Result<kv::Reply>)>;
+using ReplyDone = Fn<void(Result<kv::Replies>)>;
 
-/// A command to replicate, encoded with kv::encode_command.
+/// An encoded kv::Batch that becomes an entry of the log.
 struct Write {
-  SharedBytes command = {};
+  SharedBytes batch = {};
   ReplyDone done = {};
   /// Writes with the same number are executed in the order of the calls; the others may change
   /// places when the leader changes.
   std::uint64_t client = 0;
-  std::size_t requests = 1;  ///< of the client, which the command combines
-  /// Nothing: it depends on the store. With it the replica need not decode the command.
-  std::optional<kv::MemoryNeed> need = {};
+  std::size_t commands = 1;
 };
+
+/// An encoded kv::Batch that changes nothing. If its replies are long, only its first commands are
+/// answered.
 struct Read {
-  kv::Query query = {};
+  enum class From : std::uint8_t {
+    any_store,
+    /// This server has then applied all writes that were acknowledged before the call, and has
+    /// passed their events on. Only so the replies have Replies::wait.
+    own_store,
+    own_store_at_once  ///< asks no other server, so it may be outdated
+  };
+  SharedBytes batch = {};
   ReplyDone done = {};
-  /// Set if the reply may be a large copy. When a batch has made enough such replies, the replica
-  /// calls this with the rest of the batch, from this read on, instead of answering it. The caller
-  /// passes the reads to Replica::read again when it has room. Runs on the loop.
-  Fn<void(std::vector<Read>)> give_back = {};
+  std::size_t commands = 1;
+  bool is_fast = false;  ///< all its commands are
+  From from = From::any_store;
 };
 
 /// The cluster as this server sees it, for INFO and ROLE.
@@ -59,12 +68,10 @@ struct ReplicaStatus {
   LogIndex commit_index = {};
   LogIndex applied_index = {};
   std::size_t servers = 0;
-  std::uint64_t keys = 0;
+  kv::Store::Figures store = {};
   std::uint64_t forwarded_writes = 0;
   std::uint64_t forwarded_reads = 0;
   std::size_t voters = 0;
-  std::uint64_t expiring_keys = 0;  ///< keys that have a deadline
-  std::uint64_t expired_keys = 0;   ///< removed since the start of the server
   std::size_t followers = 0;        ///< of a leader: those that answered within a heartbeat timeout
 };
 
@@ -73,10 +80,10 @@ class Replica {
  public:
   virtual ~Replica() = default;
   /// Each `done` runs once, on the loop, never inside this call. Writes of a client that are
-  /// executed take effect in the order of the calls and, within a batch, in its order. Without a
+  /// executed take effect in the order of the calls. Without a
   /// leader they wait for one. After an error, Error::outcome says whether the write may have been
   /// executed. The caller limits the time.
-  virtual void write(std::vector<Write> batch) = 0;
+  virtual void write(Write write) = 0;
   /// The open writes of this client that have not left this server soon end with
   /// Outcome::not_executed.
   virtual void withdraw(std::uint64_t /*client*/) {}
@@ -87,8 +94,13 @@ class Replica {
                    "hang; proa status shows which servers are behind");
   }
   /// Linearizable: each reply includes every write that any server acknowledged before the call.
-  /// The reads of a batch take effect in its order; open batches may overtake each other.
-  virtual void read(std::vector<Read> batch) = 0;
+  /// Open reads may overtake each other.
+  virtual void read(Read read) = 0;
+  /// `listener` runs on the loop, and gets what `set_interest` has asked for.
+  virtual void set_listener(Fn<void(const kv::Events&)> listener) = 0;
+  /// It holds for all entries that a later read from the own store does not see.
+  virtual void set_interest(kv::Interest interest) = 0;
+  virtual std::shared_ptr<const kv::Settings> settings() const = 0;  ///< as applied here
   virtual ReplicaStatus status() const = 0;
   virtual bool leads() const { return status().role == Role::leader; }
   /// An estimate of the memory that keys and values use on this server. Quick.

@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
-#include "kv/command.hpp"
-#include "kv/reply.hpp"
+#include "kv/level1/command.hpp"
+#include "kv/level1/reply.hpp"
 #include "proa/transport/call_options.hpp"
 
 namespace proa::server {

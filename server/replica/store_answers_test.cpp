@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 
 namespace proa::server {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 #include "proa/testing/sim/sim_runtime.hpp"
 #include "server/replica/store_answers.hpp"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 #include "server/redis/command_table.hpp"
 
 // Commands of Redis clients, from their arguments to the store. A command that ends one server ends

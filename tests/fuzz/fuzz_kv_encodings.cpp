@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "kv/detail/dump.hpp"
-#include "kv/detail/test_support.hpp"
+#include "kv/rdb/dump.hpp"
+#include "kv/level1/test_support.hpp"
 #include "proa/base/checksum.hpp"
 #include "proa/base/detail/byte_writer.hpp"
 #include "server/redis/reply_writer.hpp"

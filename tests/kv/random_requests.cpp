@@ -5,7 +5,7 @@
 #include <sstream>
 #include <string_view>
 
-#include "kv/detail/dump.hpp"
+#include "kv/rdb/dump.hpp"
 #include "proa/base/detail/ascii.hpp"
 
 namespace proa::kv {

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <string>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 #include "proa/base/detail/ascii.hpp"
 #include "server/redis/command_table.hpp"
 #include "server/redis/reply_parser.hpp"

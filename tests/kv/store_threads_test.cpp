@@ -4,7 +4,7 @@
 #include <string>
 #include <thread>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 #include "proa/base/random.hpp"
 
 // Goal: snapshots and queries see the state between two commands, also while commands run. Method:

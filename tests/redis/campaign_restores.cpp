@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/level1/test_support.hpp"
 
 namespace proa::redis {
 namespace {

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "kv/data/tree.hpp"
+#include "kv/data/type.hpp"
+#include "kv/unix_time.hpp"
+
+namespace proa::kv {
+
+class Stream {
+ public:
+  static constexpr Type kType = Type::stream;
+
+  bool empty() const;
+  std::uint64_t size() const;
+  std::uint64_t bytes() const;
+  std::string_view encoding() const;
+  void discard(Garbage& garbage) &&;
+  void save(PieceSink& sink) const;
+  static Result<Stream> load(PieceSource& source);
+
+  void move_times_back(std::int64_t milliseconds);  ///< of deliveries; see Store::restore_at
+
+ private:
+  Tree items_ = {};
+};
+
+}  // namespace proa::kv

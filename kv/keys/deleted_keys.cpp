@@ -1,0 +1,36 @@
+#include "kv/keys/deleted_keys.hpp"
+
+#include <algorithm>
+#include <span>
+
+namespace proa::kv {
+
+void DeletedKeys::forget(LogIndex index) {
+  keys_.assign(kSets * kKeysPerSet, {});
+  forgotten_ = std::max(forgotten_, index);
+}
+
+void DeletedKeys::add(Key key) {
+  if (!is_on()) return;
+  const std::span<Key> set{&keys_[set_of(key.hash)], kKeysPerSet};
+  Key* oldest = set.data();
+  for (Key& one : set) {
+    if (one.modified == LogIndex{} || one.hash == key.hash) {
+      one = {.hash = key.hash, .modified = std::max(one.modified, key.modified)};
+      return;
+    }
+    if (one.modified < oldest->modified) oldest = &one;
+  }
+  forgotten_ = std::max(forgotten_, std::min(oldest->modified, key.modified));
+  if (oldest->modified < key.modified) *oldest = key;
+}
+
+LogIndex DeletedKeys::modified(std::uint32_t hash) const {
+  if (!is_on()) return forgotten_;
+  const std::span<const Key> set{&keys_[set_of(hash)], kKeysPerSet};
+  const auto found = std::ranges::find_if(
+      set, [&](const Key& one) { return one.modified > LogIndex{} && one.hash == hash; });
+  return found == set.end() ? forgotten_ : std::max(found->modified, forgotten_);
+}
+
+}  // namespace proa::kv

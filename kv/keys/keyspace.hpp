@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "kv/data/value.hpp"
+#include "kv/events.hpp"
+#include "kv/keys/record.hpp"
+#include "kv/settings.hpp"
+#include "kv/unix_time.hpp"
+#include "proa/base/fn.hpp"
+#include "proa/base/random.hpp"
+
+namespace proa::kv {
+
+/// The data as one command sees it. A key whose deadline has passed is absent. All records and
+/// collections stay valid until the command ends, but one that is read before a change of its key
+/// may show either state.
+///
+/// In a read no function changes anything: `write` gives nullptr, and the read ends with
+/// Replies::End::needs_log.
+class Keyspace {
+ public:
+  /// In an entry the time of the log. In a read it may be later.
+  UnixTime now() const;
+  std::uint8_t database() const;
+  void select(std::uint8_t database);  ///< until the command ends
+
+  /// nullptr: there is no such key. It counts as a use of the key; `peek` does not.
+  const Record* find(std::string_view key);
+  const Record* peek(std::string_view key);
+  /// An empty one for an absent key. nullptr: the key has another type, and the reply is written.
+  template <class Collection>
+  const Collection* read(std::string_view key);
+  /// The same, to be changed; a second call for a key gives the same collection. When the command
+  /// ends, a collection that is empty is deleted, and a new one is kept only after changed().
+  template <class Collection>
+  Collection* write(std::string_view key);
+  /// nullptr inside: there is no such key. Nothing: it has another type, and the reply is written.
+  std::optional<const Record*> read_string(std::string_view key);
+  /// The bytes of a string, to be changed. Zeros extend it to `bytes_min`, also for an absent key.
+  /// Repeated growth copies little. Valid until the next change of the key. Nothing: as above.
+  std::optional<std::span<char>> write_string(std::string_view key, std::size_t bytes_min);
+
+  // These replace a value of any type. With UnixTime{} the key does not expire; with a deadline
+  // that has passed it is deleted.
+  void put(std::string_view key, std::string_view text, UnixTime deadline = {});
+  void put(std::string_view key, Value value, UnixTime deadline = {});  ///< not empty
+  void set_deadline(std::string_view key, UnixTime deadline);           ///< the key exists
+  bool erase(std::string_view key);
+
+  /// A command calls this after each change for which Redis has an event, with its name. WATCH,
+  /// clients that wait and CLIENT TRACKING then see the change. The keyspace itself adds the events
+  /// `new`, `overwritten`, `type_changed`, `expired`, `hexpired`, and `del` of an empty collection.
+  void changed(std::string_view key, EventClass kind, std::string_view event);
+  /// The same, but WATCH and CLIENT TRACKING see no change, as for a group of a stream.
+  void notify(std::string_view key, EventClass kind, std::string_view event);
+  /// For WATCH: differs after each change of the key, also of an absent one.
+  std::int64_t version_of(std::string_view key);
+
+  std::uint64_t size() const;  ///< with expired keys that are not removed yet
+  /// Calls `visit` for the keys of about `count` places from `cursor` on, and returns the next
+  /// cursor, 0 at the end. A key that exists during a whole scan is visited, on whichever servers.
+  std::uint64_t scan(std::uint64_t cursor, std::uint64_t count, Fn<void(const Record&)> visit);
+  const Record* random_key(Random& random);  ///< nullptr only if there is none
+  void clear();                              ///< this database
+  void swap_with(std::uint8_t other_database);
+
+  Garbage& garbage();  ///< for ranges that a command erases
+  const Settings& settings() const;
+  void set_settings(Settings settings);
+  void publish(std::string_view channel, std::string_view text, bool is_sharded);
+  // For OBJECT. They differ between the servers, so only replies may depend on them.
+  std::int64_t idle_seconds(const Record& record) const;
+  std::int64_t frequency(const Record& record) const;
+};
+
+}  // namespace proa::kv

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "kv/level1/reply.hpp"
+#include "kv/replies.hpp"
+
+namespace proa::kv::level1 {
+
+/// A batch as an entry that servers of level 1 can apply. The upgraded servers of a cluster need it
+/// until the last member is upgraded. A command that level 1 lacks gets an error.
+class Translation {
+ public:
+  /// Errors: those of Batch::decode.
+  static Result<Translation> of(ByteView batch);
+
+  const SharedBytes& entry() const;
+  Replies replies(const Reply& response) const;
+};
+
+}  // namespace proa::kv::level1
