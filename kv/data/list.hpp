@@ -2,27 +2,23 @@
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 #include "kv/data/tree.hpp"
 #include "kv/data/type.hpp"
-#include "kv/unix_time.hpp"
 
 namespace proa::kv {
 
-class List {
+/// Each element is an item of the tree.
+class List : public Tree {
  public:
   static constexpr Type kType = Type::list;
 
-  bool empty() const;
-  std::uint64_t size() const;
-  std::uint64_t bytes() const;
   std::string_view encoding() const;
-  void discard(Garbage& garbage) &&;
+  void discard(Garbage& garbage) && { garbage.add(std::move(*this)); }
+  /// The pieces: the number of elements, and each element.
   void save(PieceSink& sink) const;
   static Result<List> load(PieceSource& source);
-
- private:
-  Tree items_ = {};
 };
 
 }  // namespace proa::kv
