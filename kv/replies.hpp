@@ -66,7 +66,7 @@ class ReplyWriter {
   /// For elements whose number is known only afterwards: take a mark, write them, and call
   /// `before(mark, &ReplyWriter::array, count)`.
   std::size_t mark() const { return into_ == nullptr ? 0 : into_->text.size(); }
-  void before(std::size_t mark, void (ReplyWriter::*head)(std::uint64_t), std::uint64_t count);
+  void before(std::size_t mark, void (ReplyWriter::*head_of)(std::uint64_t), std::uint64_t count);
 
   void syntax_error() { error("ERR syntax error"); }
   void not_an_integer() { error("ERR value is not an integer or out of range"); }

@@ -36,6 +36,8 @@ struct Settings {
   /// By Redis's names, as CONFIG GET has them. Only those that were set; for snapshots and digests.
   std::map<std::string, std::string> changed = {};
 
+  /// All of them but an absent maxmemory, by Redis's names and as CONFIG GET has them.
+  std::map<std::string, std::string> shown() const;
   /// Changes nothing if it fails. The error has the text of Redis. Errors: invalid_config.
   Result<void> set(std::string_view name, std::string_view value);
 };

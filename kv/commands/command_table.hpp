@@ -20,14 +20,10 @@ class CommandTable {
   const Command* find(Args args) const;
 
  private:
-  struct Slot {
-    const Command* row = nullptr;
-    bool has_subcommands = false;
-  };
   std::size_t place_of(std::string_view name) const;
 
   std::vector<const Command*> rows_;
-  std::vector<Slot> slots_;  ///< a hash table
+  std::vector<const Command*> slots_;  ///< a hash table
 };
 
 /// The commands that the store runs.

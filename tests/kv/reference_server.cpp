@@ -11,30 +11,38 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <sstream>
 
-#include "kv/limits.hpp"
+#include "kv/integer.hpp"
+#include "kv/replies.hpp"
 #include "proa/base/assert.hpp"
 #include "proa/base/detail/ascii.hpp"
-#include "server/redis/reply_parser.hpp"
 
 namespace proa::kv {
 namespace {
 
 constexpr std::string_view kReady = "ready to accept connections";
 
-/// redis-check-rdb is the same program: it is a server if it is started by the name redis-server.
-std::string path_of_program() {
-  const char* const path = std::getenv("PATH");
-  std::istringstream folders{path == nullptr ? "" : path};
-  for (std::string folder; std::getline(folders, folder, ':');) {
-    for (const char* const name : {"redis-server", "redis-check-rdb"}) {
-      const std::filesystem::path program = std::filesystem::path{folder} / name;
-      std::error_code ignored;
-      if (std::filesystem::exists(program, ignored)) return program.string();
-    }
-  }
-  return {};
+std::filesystem::path path_of_program(const std::string& name) {
+  using Path = std::filesystem::path;
+  if (const char* const peers = std::getenv("PROA_PEERS")) return Path{peers} / "bin" / name;
+  const char* const home = std::getenv("HOME");
+  const char* const cache = std::getenv("XDG_CACHE_HOME");
+  return (cache != nullptr ? cache : Path{home != nullptr ? home : ""} / ".cache") /
+         "proa/peers/bin" / name;
+}
+
+/// Moves `at` behind one reply. False: it is incomplete.
+bool skip_reply(std::string_view bytes, std::size_t& at) {
+  const std::size_t end = bytes.find("\r\n", at);
+  if (end == std::string_view::npos) return false;
+  const char type = bytes[at];
+  const std::int64_t count = parse_integer(bytes.substr(at + 1, end - at - 1)).value_or(-1);
+  at = end + 2;
+  if ((type == '$' || type == '=') && count >= 0) at += static_cast<std::size_t>(count) + 2;
+  const bool has_elements = std::string_view{"*~>%"}.contains(type);
+  for (std::int64_t left = type == '%' ? 2 * count : count; has_elements && left > 0; --left)
+    if (!skip_reply(bytes, at)) return false;
+  return at <= bytes.size();
 }
 
 void wait_until_ready(int output) {
@@ -49,13 +57,15 @@ void wait_until_ready(int output) {
 
 }  // namespace
 
-bool ReferenceServer::is_installed() { return !path_of_program().empty(); }
+bool ReferenceServer::is_installed(const std::string& program) {
+  return std::filesystem::exists(path_of_program(program));
+}
 
-ReferenceServer::ReferenceServer() {
+ReferenceServer::ReferenceServer(const std::string& program) {
   std::string name = (std::filesystem::temp_directory_path() / "proa-reference-XXXXXX").string();
   PROA_ASSERT(::mkdtemp(name.data()) != nullptr);
   directory_ = name;
-  start();
+  start(program);
   connect();
 }
 
@@ -67,24 +77,11 @@ ReferenceServer::~ReferenceServer() {
   std::filesystem::remove_all(directory_, ignored);
 }
 
-void ReferenceServer::start() {
-  // The same limit of a value as Proa's.
-  const std::string program = path_of_program();
-  std::vector<std::string> words = {"redis-server",
-                                    "--port",
-                                    "0",
-                                    "--unixsocket",
-                                    directory_ + "/socket",
-                                    "--dir",
-                                    directory_,
-                                    "--save",
-                                    "",
-                                    "--appendonly",
-                                    "no",
-                                    "--rdbcompression",
-                                    "no",
-                                    "--proto-max-bulk-len",
-                                    std::to_string(kValueBytesMax)};
+void ReferenceServer::start(const std::string& name) {
+  const std::string program = path_of_program(name);
+  std::vector<std::string> words = {
+      name,       "--port", "0", "--unixsocket", directory_ + "/socket", "--dir",
+      directory_, "--save", ""};
   std::vector<char*> arguments;
   for (std::string& word : words)
     arguments.push_back(word.data());
@@ -118,7 +115,12 @@ void ReferenceServer::connect() {
 }
 
 std::string ReferenceServer::ask(const std::vector<std::string>& words) {
-  const std::string request = resp::encode_request({words.begin(), words.end()});
+  ReplyBytes encoded;
+  ReplyWriter writer{Protocol::resp2, &encoded};
+  writer.array(words.size());
+  for (const std::string& word : words)
+    writer.bulk(word);
+  const std::string& request = encoded.text;
   for (std::size_t sent = 0; sent < request.size();) {
     const ssize_t written = ::write(socket_, request.data() + sent, request.size() - sent);
     PROA_ASSERT(written > 0);
@@ -126,12 +128,12 @@ std::string ReferenceServer::ask(const std::vector<std::string>& words) {
   }
   std::array<char, 65536> buffer = {};
   for (;;) {
-    const auto reply = resp::parse_reply(received_);
-    PROA_ASSERT(reply.has_value());
-    if (reply->has_value()) {
-      std::string bytes = received_.substr(0, (*reply)->bytes);
-      received_.erase(0, bytes.size());
-      return bytes;
+    if (std::size_t end = 0; skip_reply(received_, end)) {
+      std::string bytes = received_.substr(0, end);
+      received_.erase(0, end);
+      if (!bytes.starts_with('>') || to_lower(words.front()).ends_with("subscribe")) return bytes;
+      messages_.push_back(std::move(bytes));
+      continue;
     }
     const ssize_t got = ::read(socket_, buffer.data(), buffer.size());
     PROA_ASSERT(got > 0);
