@@ -43,6 +43,17 @@ class Store final : public Fsm {
     Fn<Instant()> clock = {};  ///< for Replies::One::microseconds
   };
 
+  /// A key that eviction may choose.
+  struct Sample {
+    std::uint8_t database = 0;
+    std::string key = {};
+    std::uint64_t bytes = 0;
+    UnixTime deadline = {};  ///< UnixTime{}: none
+    LogIndex modified = {};  ///< a smaller one is an older change
+    std::int64_t idle_seconds = 0;
+    std::uint8_t frequency = 0;  ///< see Usage
+  };
+
   /// Answers reads from one state of the store.
   class Reader {
    public:
@@ -60,6 +71,9 @@ class Store final : public Fsm {
     void touch(ByteView batch, WallTime now);
     /// Record::bytes, or the length of a string; 0 for an absent key.
     std::uint64_t bytes_of(std::uint8_t database, std::string_view key) const;
+    /// Up to `count` random keys of all databases; a key may come twice. With `only_expiring`, keys
+    /// that have a deadline. It does not count as a use.
+    std::vector<Sample> sample(std::size_t count, bool only_expiring, WallTime now);
     std::uint64_t restores() const;  ///< as in Figures
     State& state() { return state_; }
 

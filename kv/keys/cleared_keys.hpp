@@ -1,31 +1,31 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
-#include <utility>
 #include <vector>
 
+#include "kv/data/tree.hpp"
 #include "kv/keys/shard.hpp"
 
 namespace proa::kv {
 
-/// Keeps the memory of a table that was cleared, and frees it in small steps. Threads: one at a
-/// time; an image may still read the shards.
+/// Keeps the memory of deleted keys, and frees it in small steps. Threads: one at a time; an image
+/// may still read the shards.
 class ClearedKeys {
  public:
-  void add(std::shared_ptr<const Shard> shard) { shards_.push_back(std::move(shard)); }
-  void add(DueKeys due) {
-    if (!due.empty()) due_.push_back(std::move(due));
-  }
-  bool empty() const { return shards_.empty() && buckets_.empty() && due_.empty(); }
-  /// Frees about so many keys; one with a large value counts as several. What a bucket has beyond
-  /// them counts for the next calls.
+  void add(Shards shards);
+  void add(Shared<Record> record);  ///< frees a small one at once
+  Garbage& garbage() { return garbage_; }
+  bool empty() const { return shards_.empty() && buckets_.empty() && garbage_.empty(); }
+  /// Frees about so many keys, and as many nodes of collections. A key with a long string counts as
+  /// several. What a bucket has beyond them counts for the next calls.
   void free(std::size_t keys);
 
  private:
-  std::vector<std::shared_ptr<const Shard>> shards_ = {};
-  std::vector<Shard::Slot> buckets_ = {};  ///< of the shard that is being freed
-  std::vector<DueKeys> due_ = {};
+  void free_last_bucket();
+
+  std::vector<Shared<Shard>> shards_ = {};
+  std::vector<Shared<Bucket>> buckets_ = {};  ///< of the shard that is being freed
+  Garbage garbage_ = {};
   std::int64_t keys_to_free_ = 0;
 };
 

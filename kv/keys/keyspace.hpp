@@ -49,6 +49,8 @@ class Keyspace {
   // that has passed it is deleted.
   void put(std::string_view key, std::string_view text, UnixTime deadline = {});
   void put(std::string_view key, Value value, UnixTime deadline = {});  ///< not empty
+  /// Changes a string or makes one, as INCR does: the deadline stays, and no event `overwritten`.
+  void update(std::string_view key, std::string_view text);
   void set_deadline(std::string_view key, UnixTime deadline);           ///< the key exists
   bool erase(std::string_view key);
 

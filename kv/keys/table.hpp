@@ -1,117 +1,122 @@
 #pragma once
 
-#include <array>
-#include <atomic>
 #include <cstdint>
-#include <memory>
+#include <span>
+#include <string_view>
+#include <vector>
 
 #include "kv/keys/cleared_keys.hpp"
+#include "kv/keys/deadlines.hpp"
 #include "kv/keys/deleted_keys.hpp"
 #include "kv/keys/shard.hpp"
+#include "proa/base/fn.hpp"
 
 namespace proa::kv {
 
-inline constexpr std::size_t kShards = 1024;
-using Shards = std::array<std::shared_ptr<Shard>, kShards>;
-
 /// The table at one moment. Threads: one at a time; the table may change meanwhile.
-class TableImage {
- public:
-  TableImage(const Shards& shards, DeletedKeys deleted,
-             std::shared_ptr<std::atomic<std::uint64_t>> open);
-  ~TableImage();
-  TableImage(const TableImage&) = delete;
-  TableImage& operator=(const TableImage&) = delete;
-
-  std::uint64_t size() const { return size_; }
-  /// The order depends only on the keys.
-  const Shards& shards() const { return shards_; }
-  const DeletedKeys& deleted() const { return deleted_; }
-
- private:
-  Shards shards_;
-  DeletedKeys deleted_;
-  std::uint64_t size_ = 0;
-  std::shared_ptr<std::atomic<std::uint64_t>> open_;
+struct TableImage {
+  Shards shards = {};
+  std::uint64_t size = 0;
+  DeletedKeys deleted = {};
+  LogIndex swapped_at = {};
 };
 
-/// Keys, values and deadlines. An image copies one pointer for each shard. While an image is open,
-/// the first change to a shard copies one pointer for each of its buckets. The first change to a
-/// bucket copies its keys and shares the values. So even a batch of commands that changes every
-/// shard copies few keys. Threads: one at a time.
+/// The keys of one database, with their values and deadlines.
+///
+/// A record that was found stays valid until tidy(), also if its key is replaced or erased. But a
+/// string may be overwritten in place. Threads: one at a time.
 class Table {
  public:
-  struct Found {
-    const Item* item = nullptr;  ///< nullptr: there is no such key
-    UnixTime deadline = {};      ///< UnixTime{}: none
+  /// A collection that is being changed in place, and what the table has counted for it.
+  struct Opened {
+    Record* record = nullptr;
+    std::uint32_t hash = 0;
+    std::uint64_t bytes = 0;
+    UnixTime field_deadline = {};
   };
 
-  Table();
-  // A copy would have records that point into `due_` of the original.
-  Table(Table&&) = default;
-  Table& operator=(Table&&) = default;
+  /// Also finds a key whose deadline has passed, until it is erased. nullptr: there is no such key.
+  const Record* find(KeyView key) const { return shards_.find(key); }
+  const Shards& shards() const { return shards_; }
+  std::uint64_t size() const { return size_; }
+  std::uint64_t bytes() const { return bytes_; }  ///< an estimate of the memory in use
+  TableImage image() const { return {shards_, size_, deleted_, swapped_at_}; }
 
-  /// Also finds a key whose deadline has passed, until it is erased.
-  Found find(ByteView key) const;
-  /// The key must exist. Copies its bucket if an open image shares that, so that the image counts
-  /// as an owner of the value.
-  const SharedBytes& value_to_overwrite(ByteView key);
-  /// With UnixTime{} as its deadline the key does not expire.
-  void put(ByteView key, Item item, UnixTime deadline = {});
-  /// As put, for the many keys of a snapshot. Until end_load, the table has no other change and no
-  /// image.
-  void load(ByteView key, Item item, UnixTime deadline);
+  // `index` is that of the entry. With UnixTime{} as its deadline the key does not expire. A
+  // deadline that has passed is stored like any other.
+  const Record& put(KeyView key, std::string_view text, LogIndex index, UnixTime deadline = {});
+  const Record& put(KeyView key, Value value, LogIndex index, UnixTime deadline = {});
+  void set_deadline(KeyView key, LogIndex index, UnixTime deadline);  ///< the key exists
+  /// The bytes of a string that exists, to be changed. Zeros extend it to `bytes_min`.
+  std::span<char> edit_text(KeyView key, LogIndex index, std::size_t bytes_min);
+  bool erase(KeyView key);
+  void clear();  ///< quick: free_cleared and tidy free the memory later
+  /// Exchanges the keys. For WATCH all keys count as changed, also absent ones.
+  void swap_keys(Table& other, LogIndex index);
+
+  /// The key is a collection. Until close, only set_modified and set_deadline may change it.
+  Opened open(KeyView key);
+  /// The same for a new key. Unless set_modified is called, WATCH does not see it.
+  Opened open_new(KeyView key, Value empty);
+  void set_modified(Record& open_record, LogIndex index);
+  void close(const Opened& opened);
+
+  /// As put, for the many keys of a snapshot; false if the key exists. Until end_load, the table
+  /// has no other change.
+  bool load(Shared<Record> record);
   void end_load();
-  bool erase(ByteView key);
-  /// Quick: free_cleared and put free the memory later.
-  void clear();
+
+  /// Call it after each command. It frees replaced records, and more cleared memory than the
+  /// command has added: the memory of a table that is filled again must not double.
+  void tidy() {
+    if (!replaced_.empty() || added_bytes_ > 0) free_replaced();
+  }
   void free_cleared(std::size_t keys) {
     if (!cleared_.empty()) cleared_.free(keys);
   }
-  std::uint64_t size() const { return size_; }
-  /// An estimate of the memory in use.
-  std::uint64_t bytes() const { return bytes_; }
-  static std::uint64_t bytes_of(ByteView key, const Found& found);  ///< of one key
-  std::unique_ptr<TableImage> image();
+  ClearedKeys& cleared() { return cleared_; }
 
-  /// The earliest one, or a past one while memory waits to be freed. UnixTime{}: no key has a
-  /// deadline.
+  /// Of keys and fields, or a past one while memory waits to be freed. UnixTime{}: there is none.
   UnixTime next_deadline() const;
-  std::uint64_t expiring() const { return due_.size(); }  ///< number of keys that have a deadline
-  std::uint64_t expired() const { return expired_; }      ///< number of keys that erase_due erased
-  void add_expired(std::uint64_t keys) { expired_ += keys; }
-  /// Erases keys whose deadline is at or before `time`, the earliest first, and at most `keys_max`.
-  void erase_due(UnixTime time, std::size_t keys_max);
+  std::uint64_t expiring() const { return due_keys_.size(); }  ///< keys that have a deadline
+  const Record& expiring_at(std::uint64_t rank) const;         ///< the earliest first
+  /// The key with the earliest deadline, if that is at or before `time`; otherwise nullptr.
+  const Record* due_key(UnixTime time) const {
+    return due_keys_.is_due(time) ? &expiring_at(0) : nullptr;
+  }
+  const Record* due_hash(UnixTime time) const;  ///< the same for the deadlines of fields
+  /// Erases due keys, the earliest first, and at most `keys_max`. Returns how many.
+  std::size_t erase_due(UnixTime time, std::size_t keys_max);
 
   /// Begins to remember deletions. `index` is that of an entry before all later changes.
   void remember_deletions(LogIndex index);
   bool remembers_deletions() const { return deleted_.is_on(); }
   void add_deleted(DeletedKeys::Key key);
-  /// For a key that does not exist or has expired: see DeletedKeys::modified.
-  LogIndex modified_before_deletion(ByteView key) const;
+  void set_swapped_at(LogIndex index) { swapped_at_ = index; }
   LogIndex last_change() const { return last_change_; }  ///< of all keys
-
-  const Shards& shards() const { return shards_; }
-  static std::size_t shard_of(KeyView key) { return key.hash % kShards; }
+  /// For WATCH: when the key was changed, or minus last_change() if it is absent at `now`.
+  std::int64_t version_of(KeyView key, UnixTime now) const;
+  bool is_unchanged(KeyView key, std::int64_t version, UnixTime now) const;
 
  private:
-  template <class Part>
-  Part& writable(std::shared_ptr<Part>& part);
-  Record& find_or_insert(KeyView key);
-  void merge_with_next(Shard& shard, std::vector<Shard::Slot>::iterator slot);
-  /// Leaves `due_` as it is.
-  void assign(Record& record, Item item, UnixTime deadline);
+  Shared<Record>* place_of(KeyView key);
+  /// `place` is nullptr for a new key.
+  Record& install(std::uint32_t hash, Shared<Record>* place, Shared<Record> record);
+  Record& stamp(Record& record, LogIndex index);
+  void count_bytes(std::uint64_t before, std::uint64_t after);
+  void free_replaced();
 
-  Shards shards_;
+  Shards shards_ = {};
   std::uint64_t size_ = 0;
   std::uint64_t bytes_ = 0;
-  std::uint64_t expired_ = 0;
-  DeletedKeys deleted_ = {};
+  std::uint64_t added_bytes_ = 0;  ///< since tidy
+  std::vector<Shared<Record>> replaced_ = {};
   LogIndex last_change_ = {};
-  std::uint64_t images_ = 0;  ///< number of images made
-  DueKeys due_ = {};
+  LogIndex swapped_at_ = {};
+  Deadlines due_keys_ = {};
+  Deadlines due_hashes_ = {};  ///< the first deadline of the fields of each
+  DeletedKeys deleted_ = {};
   ClearedKeys cleared_ = {};
-  std::shared_ptr<std::atomic<std::uint64_t>> open_images_;
 };
 
 }  // namespace proa::kv
