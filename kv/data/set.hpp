@@ -40,6 +40,7 @@ class Set {
   std::uint64_t bytes() const { return members_.bytes(); }
   std::string_view encoding() const;
   void discard(Garbage& garbage) && { std::move(members_).discard(garbage); }
+  /// The pieces: the width of its integers and their bytes, or 0 and those of a Dictionary.
   void save(PieceSink& sink) const;
   static Result<Set> load(PieceSource& source);
 
@@ -54,7 +55,7 @@ class Set {
  private:
   bool has_integers() const { return width_ != 0; }
   std::string_view integers() const;
-  bool add_integer(std::int64_t number);
+  void add_integer(std::int64_t number);
   void spell_integers();
 
   /// Integers are the value of its only entry: `width_` bytes each, little endian, ascending.
