@@ -103,6 +103,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void propose_for(const FollowerSession& from, ForwardedCommand command, OnPlaced done);
   void read_index_for(const core::Confirmation& by, LogIndex committed, OnIndex done);
   void change_for(const ServerId& follower, core::ChangeRequested change, OnIndex done);
+  void announce_commit(const ServerId& follower) { step(core::CommitAwaited{.by = follower}); }
 
  private:
   enum class Life : std::uint8_t { running, stopping, ended };

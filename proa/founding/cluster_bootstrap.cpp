@@ -58,7 +58,8 @@ std::string_view ClusterBootstrap::listed_name(const ServerId& id) const {
 }
 
 Membership ClusterBootstrap::membership() const {
-  Membership own{.id = options_.id, .cluster = to_string(options_.cluster)};
+  Membership own{
+      .id = options_.id, .cluster = to_string(options_.cluster), .level = options_.level};
   if (foundation_) {
     own.configuration = foundation_->configuration;
     own.identity = foundation_->cluster;
@@ -406,6 +407,10 @@ std::string ClusterBootstrap::obstacle(const Peer& peer) const {
 
 Foundation ClusterBootstrap::first_foundation() const {
   Foundation foundation{.cluster = options_.new_cluster};
+  std::uint64_t& level = foundation.configuration.level;
+  level = options_.level;
+  for (const Peer& peer : peers_)
+    level = std::min(level, (**peer.membership).level);
   for (const ListedServer& listed : options_.cluster) {
     ServerId id = options_.id;
     for (const Peer& peer : peers_)

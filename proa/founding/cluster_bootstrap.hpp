@@ -32,6 +32,7 @@ struct ClusterBootstrapOptions {
   ServerAddress address = {};  ///< where other servers reach it
   std::vector<ListedServer> cluster = {};
   ClusterId new_cluster = {};  ///< Foundation::cluster, if this server is the first
+  std::uint64_t level = 1;     ///< a new cluster begins at the lowest one of its servers
   /// Persisted by an earlier start, but not yet confirmed by every server.
   std::optional<Foundation> pending = {};
   bool was_called = false;  ///< alone in its list, by a cluster; then it founds none

@@ -22,7 +22,9 @@ Configuration read_configuration(CallReader& from) {
 SharedBytes encode(const Foundation& foundation) {
   CallWriter writer;
   write_configuration(foundation.configuration, writer);
-  if (foundation.cluster != ClusterId{}) writer.u64(foundation.cluster.value);
+  const std::uint64_t level = foundation.configuration.level;
+  if (foundation.cluster != ClusterId{} || level > 1) writer.u64(foundation.cluster.value);
+  if (level > 1) writer.u64(level);
   return writer.take();
 }
 
@@ -30,6 +32,7 @@ Result<Foundation> decode_foundation(ByteView bytes) {
   CallReader reader{bytes};
   Foundation foundation{.configuration = read_configuration(reader)};
   if (!reader.at_end()) foundation.cluster = {reader.u64()};
+  if (!reader.at_end()) foundation.configuration.level = reader.u64();
   PROA_TRY(reader.finish("the first configuration of a cluster"));
   return foundation;
 }
@@ -39,8 +42,9 @@ SharedBytes encode(const Membership& membership) {
   writer.u8(std::to_underlying(membership.kind)).text(membership.id.value);
   writer.text(membership.cluster);
   write_configuration(membership.configuration, writer);
-  if (membership.identity != ClusterId{} || membership.is_changing)
+  if (membership.identity != ClusterId{} || membership.is_changing || membership.level > 1)
     writer.u64(membership.identity.value).flag(membership.is_changing);
+  if (membership.level > 1) writer.u64(membership.level).u64(membership.configuration.level);
   return writer.take();
 }
 
@@ -54,6 +58,10 @@ Result<Membership> decode_membership(ByteView bytes) {
   if (!reader.at_end()) {
     membership.identity = {reader.u64()};
     membership.is_changing = reader.flag();
+  }
+  if (!reader.at_end()) {
+    membership.level = reader.u64();
+    membership.configuration.level = reader.u64();
   }
   PROA_TRY(reader.finish("a membership"));
   if (kind > std::to_underlying(Membership::Kind::joining))

@@ -41,6 +41,7 @@ struct Membership {
   // Servers whose ids have no incarnation also send these two.
   ClusterId identity = {};   ///< of its cluster
   bool is_changing = false;  ///< `configuration` is not known to be committed
+  std::uint64_t level = 1;   ///< ClusterBootstrapOptions::level
   friend bool operator==(const Membership&, const Membership&) = default;
 };
 

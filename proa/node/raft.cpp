@@ -293,6 +293,13 @@ Subscription Raft::observe_all(Fn<void(const AnyEvent&)> callback) {
   return inner_->publisher->observe_all(std::move(callback));
 }
 
+void Raft::announce_commit(ServerId follower) {
+  inner_->runtime->loop().post(
+      [weak = std::weak_ptr{inner_->driver}, follower = std::move(follower)] {
+        if (const auto driver = weak.lock()) driver->announce_commit(follower);
+      });
+}
+
 void Raft::drop_connections() {
   inner_->runtime->loop().post([transport = inner_->transport] { transport->drop_connections(); });
 }

@@ -133,6 +133,9 @@ class Raft {
   /// server with its id. If the follower and this leader are a majority, no heartbeats are needed.
   /// The term of a stopped Raft, or of a second process with that id, can give a stale read.
   Future<LogIndex> read_index_for(ServerId follower, Term term);
+  /// On the leader: sends the commit index to `follower` now. Otherwise a follower learns of a
+  /// commit with the next entries, or up to twice Config::commit_timeout later.
+  void announce_commit(ServerId follower);
   /// Stores a snapshot of the state machine now, regardless of the thresholds, and compacts the
   /// log. Completes once the snapshot is durable. Errors: nothing_new_to_snapshot, busy, shutdown,
   /// io_error and what the state machine reports.

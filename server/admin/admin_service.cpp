@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "kv/limits.hpp"
 #include "server/admin/call_kinds.hpp"
 
 namespace proa::server {
@@ -29,7 +30,7 @@ ServerStatus status_of(const ServerInfo& info, const Status& raft, Instant now) 
                       .phase = ServerStatus::Phase::running,
                       .client_address = info.client_address,
                       .raft = raft,
-                      .level = kLevel};
+                      .level = kv::kLevel};
   if (info.logs != nullptr && info.logs->is_full()) status.waits_for = kDiskSpace;
   if (info.is_data_lost && info.is_data_lost()) status.waits_for = kDataDirectory;
   if (raft.last_contact) {

@@ -22,9 +22,6 @@ constexpr std::string_view kDiskSpace = "space on its disk";
 /// The same while its data directory is deleted, moved or replaced.
 constexpr std::string_view kDataDirectory = "its data directory";
 
-/// Config::level of this program.
-constexpr std::uint64_t kLevel = 1;
-
 /// What `proa status` shows of one server.
 struct ServerStatus {
   enum class Phase : std::uint8_t { bootstrapping, running };

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "kv/limits.hpp"
+
 namespace proa::server {
 
 // The bootstrap lives on until it has told the other servers that it is done.
@@ -36,6 +38,7 @@ Result<void> FirstStart::bootstrap() {
       .name = identity.name,
       .address = parts_.port.calls()->local_address(),
       .cluster = settings.cluster,
+      .level = kv::kLevel,
       .pending = parts_.data->pending(),
       .was_called = is_alone && (identity.bootstrap == BootstrapState::called ||
                                  identity.bootstrap == BootstrapState::joining),

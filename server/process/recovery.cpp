@@ -82,6 +82,7 @@ Result<void> Recovery::run(const Configuration& servers, std::shared_ptr<Logger>
   const Storage& storage = directory->storage();
   Config config;
   config.local_id = id();
+  config.level = kv::kLevel;
   config.logger = std::move(logger);
   kv::Store store;
   PROA_TRY(const auto runtime, make_runtime());
