@@ -2,26 +2,26 @@
 
 #include <utility>
 
-#include "kv/level1/limits.hpp"
+#include "kv/level1/command.hpp"
 #include "proa/base/assert.hpp"
 #include "proa/base/detail/byte_reader.hpp"
 #include "proa/base/detail/byte_writer.hpp"
 
-namespace proa::kv {
+namespace proa::kv::level1 {
 namespace {
 
 constexpr std::size_t kRefusalBytesMax = 4096;
 constexpr std::size_t kReplyBytes = 16;  // at most, for a kind and a length or number
 
 /// The position in `Reply`. It is sent to other servers and must not change.
-enum class Kind : std::uint8_t { ok, nil, integer, value, values, refusal, replies, parts };
+enum class ReplyKind : std::uint8_t { ok, nil, integer, value, values, refusal, replies, parts };
 /// The position in `Part`, sent as well.
 enum class PartKind : std::uint8_t { array, map, integer, value, word };
 constexpr std::uint64_t kPartsMax = 16 * kKeysPerCommandMax;
 constexpr std::size_t kWordBytesMax = 64;
 
-Kind kind_of(const StepReply& reply) {
-  return std::holds_alternative<Parts>(reply) ? Kind::parts : static_cast<Kind>(reply.index());
+ReplyKind kind_of(const StepReply& reply) {
+  return std::holds_alternative<Parts>(reply) ? ReplyKind::parts : static_cast<ReplyKind>(reply.index());
 }
 
 void put(ByteWriter&, const Ok&) {}
@@ -116,23 +116,23 @@ Result<StepReply> get_parts(ByteReader& from, const SharedBytes& whole) {
 }
 
 Result<StepReply> get_one(ByteReader& from, std::uint8_t kind, const SharedBytes& whole) {
-  switch (static_cast<Kind>(kind)) {
-    case Kind::ok:
+  switch (static_cast<ReplyKind>(kind)) {
+    case ReplyKind::ok:
       return StepReply{Ok{}};
-    case Kind::nil:
+    case ReplyKind::nil:
       return StepReply{Nil{}};
-    case Kind::integer:
+    case ReplyKind::integer:
       return StepReply{static_cast<std::int64_t>(from.u64())};
-    case Kind::value:
+    case ReplyKind::value:
       return StepReply{
           SharedBytes{whole.owner(), from.varbytes(kValueBytesMax + kDumpFramingBytesMax)}};
-    case Kind::refusal:
+    case ReplyKind::refusal:
       return StepReply{Refusal{std::string{text_of(from.varbytes(kRefusalBytesMax))}}};
-    case Kind::values:
+    case ReplyKind::values:
       return get_values(from, whole);
-    case Kind::parts:
+    case ReplyKind::parts:
       return get_parts(from, whole);
-    case Kind::replies:
+    case ReplyKind::replies:
       break;
   }
   return fail(Errc::corrupt, "a reply of the unknown kind " + std::to_string(kind));
@@ -194,7 +194,7 @@ SharedBytes encode_reply(const Reply& reply) {
 Result<Reply> decode_reply(const SharedBytes& bytes) {
   ByteReader from{bytes};
   const std::uint8_t kind = from.u8();
-  const bool of_steps = kind == static_cast<std::uint8_t>(Kind::replies);
+  const bool of_steps = kind == static_cast<std::uint8_t>(ReplyKind::replies);
   Reply reply;
   if (of_steps) {
     PROA_TRY(reply, get_replies(from, bytes));
@@ -207,4 +207,4 @@ Result<Reply> decode_reply(const SharedBytes& bytes) {
   return reply;
 }
 
-}  // namespace proa::kv
+}  // namespace proa::kv::level1

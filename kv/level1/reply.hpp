@@ -9,7 +9,7 @@
 #include "proa/base/bytes.hpp"
 #include "proa/base/result.hpp"
 
-namespace proa::kv {
+namespace proa::kv::level1 {
 
 struct Ok {
   friend bool operator==(const Ok&, const Ok&) = default;
@@ -68,4 +68,4 @@ SharedBytes encode_reply(const Reply& reply);
 /// Errors: corrupt. Byte strings point into `bytes`.
 Result<Reply> decode_reply(const SharedBytes& bytes);
 
-}  // namespace proa::kv
+}  // namespace proa::kv::level1

@@ -5,7 +5,7 @@
 #include "kv/rdb/dump.hpp"
 #include "kv/level1/limits.hpp"
 
-namespace proa::kv {
+namespace proa::kv::level1 {
 namespace {
 
 TEST(ReplyEncoding, DecodesToTheSameValue) {
@@ -43,4 +43,4 @@ TEST(ReplyEncoding, DecodesTheDumpOfTheLargestValue) {
 }
 
 }  // namespace
-}  // namespace proa::kv
+}  // namespace proa::kv::level1

@@ -12,11 +12,21 @@ namespace proa::kv::level1 {
 /// until the last member is upgraded. A command that level 1 lacks gets an error.
 class Translation {
  public:
-  /// Errors: those of Batch::decode.
+  /// The result does not point into `batch`. Errors: those of Batch::decode.
   static Result<Translation> of(ByteView batch);
 
-  const SharedBytes& entry() const;
-  Replies replies(const Reply& response) const;
+  const SharedBytes& entry() const { return entry_; }
+  kv::Replies replies(const Reply& response) const;
+
+ private:
+  struct Asked {
+    Protocol protocol = Protocol::resp2;
+    std::string error = {};  ///< empty: the entry has a step for the command
+  };
+
+  SharedBytes entry_ = {};
+  std::vector<Asked> asked_ = {};
+  bool is_transaction_ = false;
 };
 
 }  // namespace proa::kv::level1
