@@ -4,14 +4,9 @@
 #include <system_error>
 
 namespace proa::kv {
-namespace {
-
-constexpr std::size_t kTextBytesMax = 20;  ///< -9223372036854775808
-
-}  // namespace
 
 std::optional<std::int64_t> parse_integer(std::string_view text) {
-  if (text.size() > kTextBytesMax) return std::nullopt;  // from_chars reads any number of zeros
+  if (text.size() > kIntegerBytesMax) return std::nullopt;  // from_chars reads any number of zeros
   std::int64_t value = 0;
   const char* const begin = text.data();
   const char* const end = begin + text.size();

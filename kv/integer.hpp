@@ -1,10 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
 
 namespace proa::kv {
+
+inline constexpr std::size_t kIntegerBytesMax = 20;  ///< -9223372036854775808
 
 /// The integer in `text`, by the rules of Redis: decimal, 64 bits, and no `+`, leading zeros or
 /// spaces. A long text takes no longer than a short one.

@@ -31,6 +31,23 @@ std::optional<UnixTime> positive_deadline(const Call& call, std::size_t at, Time
   return deadline;
 }
 
+void expire_at(const Call& call, UnixTime deadline) {
+  const bool has_passed = deadline <= call.keys.now();
+  if (has_passed) {
+    call.keys.erase(call.args[1]);
+  } else {
+    call.keys.set_deadline(call.args[1], deadline);
+  }
+  call.keys.changed(call.args[1], EventClass::generic, has_passed ? "del" : "expire");
+}
+
+bool remove_deadline(const Call& call, const Record& record) {
+  if (record.deadline() == UnixTime{}) return false;
+  call.keys.set_deadline(call.args[1], {});
+  call.keys.changed(call.args[1], EventClass::generic, "persist");
+  return true;
+}
+
 bool DeadlineOption::take(const Call& call, std::size_t& at) {
   if (call.is(at, word_)) {
     has_word_ = true;

@@ -29,6 +29,10 @@ void invalid_expire_time(const Call& call);
 /// From an argument that must be above 0, as for SET. Nothing: the error is written.
 std::optional<UnixTime> positive_deadline(const Call& call, std::size_t at, TimeForm form);
 
+// For the first key of the command, which exists. Both add the event.
+void expire_at(const Call& call, UnixTime deadline);  ///< one that has passed deletes the key
+bool remove_deadline(const Call& call, const Record& record);  ///< false: it has none
+
 /// One of EX, PX, EXAT, PXAT and a word like KEEPTTL. Each may be repeated, but not mixed.
 class DeadlineOption {
  public:
