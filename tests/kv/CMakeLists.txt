@@ -1,6 +1,12 @@
-# The key-value store with threads, and beside `long double` of x86 and redis-server where these exist.
+proa_library(random_commands
+  LAYER   11
+  DEPS    kv
+  SOURCES random_commands.cpp)
+
+# The store with threads, and beside `long double` of x86, Redis and Valkey where these exist.
 proa_test(kv_outside
   LAYER   11
-  DEPS    kv server_redis
-  SOURCES long_double_test.cpp random_requests.cpp redis_comparison_test.cpp reference_server.cpp
-          store_threads_test.cpp)
+  DEPS    kv
+  SOURCES dump_exchange_test.cpp long_double_test.cpp redis_comparison_test.cpp reference_server.cpp
+          store_threads_test.cpp
+  LINK    proa::random_commands)

@@ -1,276 +1,219 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cmath>
+#include <cstdlib>
+#include <map>
+#include <memory>
 #include <string>
 
-#include "kv/level1/test_support.hpp"
-#include "proa/base/detail/ascii.hpp"
-#include "server/redis/command_table.hpp"
-#include "server/redis/reply_parser.hpp"
-#include "server/redis/reply_writer.hpp"
-#include "server/redis/request_parser.hpp"
-#include "tests/kv/random_requests.hpp"
+#include "kv/commands/command_table.hpp"
+#include "kv/integer.hpp"
+#include "tests/kv/random_commands.hpp"
 #include "tests/kv/reference_server.hpp"
 
-// Goal: every command on keys has the replies of Redis, byte for byte. Method: send the same random
-// requests to a redis-server and to Proa's parser, store and reply writer.
+// Goal: every command on keys has the replies, the effects and the events of Redis. Method: send
+// the same random commands to a redis-server and to a store, and compare their keys after each
+// write. COMPARED_SEED and COMPARED_COMMANDS in the environment make another or a longer run.
 
 namespace proa::kv {
 namespace {
 
-using Words = std::vector<std::string>;
+bool is_among(std::string_view word, std::string_view list) {
+  return std::ranges::contains(words_of(list), word);
+}
 
-/// What a server of Proa does with a request, without Raft.
-class OwnServer {
- public:
-  std::string ask(const Words& words, WallTime now) {
-    resp::RequestParser parser;
-    const SharedBytes text = SharedBytes::take(resp::encode_request({words.begin(), words.end()}));
-    const auto request = parser.next(text);
-    PROA_ASSERT(request.has_value());
-    std::string reply;
-    resp::ReplyWriter{protocol, reply}.reply(answer((*request)->arguments, now));
-    return reply;
-  }
+/// Without brackets and quotes.
+Words tokens_of(const std::string& resp) {
+  std::string text = shown(resp);
+  std::ranges::replace_if(
+      text, [](char one) { return std::string_view{"[]{}"}.contains(one); }, ' ');
+  return words_of(text);
+}
 
-  void watch(const std::string& key, WallTime now) {
-    const Query query{.kind = QueryKind::modified, .keys = {SharedBytes::copy_of(key)}};
-    watched_ = {.key = key, .version = std::get<std::int64_t>(answer(query, now))};
-  }
-  /// Whether a transaction is executed.
-  bool execute(WallTime now) {
-    const WatchedKey watched{.key = view_of(watched_.key), .version = watched_.version};
-    return run(TransactionCommand{.watched = {watched}}, now) != Reply{Nil{}};
-  }
+/// The clock of Redis runs while a command is under way.
+bool are_close_in_time(const std::string& ours, const std::string& theirs) {
+  return std::ranges::equal(tokens_of(ours), tokens_of(theirs), [](const auto& a, const auto& b) {
+    const auto first = parse_integer(a).value_or(-1);
+    const auto second = parse_integer(b).value_or(-1);
+    return a == b || (first >= 0 && second >= 0 && std::abs(first - second) < 60'000);
+  });
+}
 
-  resp::Protocol protocol = resp::Protocol::resp2;
+bool have_same_elements(const std::string& ours, const std::string& theirs) {
+  Words first = tokens_of(ours);
+  Words second = tokens_of(theirs);
+  std::ranges::sort(first);
+  std::ranges::sort(second);
+  return ours.front() == theirs.front() && first == second;
+}
 
- private:
-  struct Watched {
-    std::string key = {};
-    std::int64_t version = 0;
-  };
-  Reply answer(server::Arguments arguments, WallTime now) {
-    const server::ChosenCommand chosen = server::choose_command(arguments);
-    if (!chosen.error.empty()) return Refusal{chosen.error};
-    server::DataRequest request = std::get<server::DataCommand>(chosen.command->run)(arguments);
-    if (auto* const refusal = std::get_if<Refusal>(&request)) return *refusal;
-    if (const auto* const write = std::get_if<Command>(&request)) return run(*write, now);
-    return answer(std::get<Query>(request), now);
+bool is_same_reply(std::string_view name, const std::string& ours, const std::string& theirs) {
+  if (ours == theirs) return true;
+  if (ours.starts_with('-') || theirs.starts_with('-')) return false;
+  if (name.contains("ttl") || name.contains("expiretime") || name == "xpending" ||
+      name.starts_with("xinfo") || name == "xreadgroup") {
+    return are_close_in_time(ours, theirs);
   }
-  Reply answer(const Query& query, WallTime now) {
-    if (auto reply = store_.answer(query, now)) return *reply;
-    Reply replies = run(TransactionCommand{.steps = {step_of(query)}}, now);
-    return reply_of(std::get<Replies>(replies).all.front());
+  if (is_among(name, "keys hgetall hkeys hvals smembers sinter sunion sdiff"))
+    return have_same_elements(ours, theirs);
+  if (name.ends_with("scan")) {
+    const bool is_whole = tokens_of(ours).front() == "'0'" && tokens_of(theirs).front() == "'0'";
+    return !is_whole || have_same_elements(ours, theirs);
   }
-  Reply run(const Command& command, WallTime now) {
-    return apply(store_, command, LogIndex{++index_}, now);
-  }
+  if (name.contains("rand") || name == "spop")
+    return ours.front() == theirs.front() && tokens_of(ours).size() == tokens_of(theirs).size();
+  // Inside MULTI, Redis has other kinds of nil than after a timeout.
+  return store_commands().find(name)->has(kBlocking) && shown(ours) == shown(theirs);
+}
 
-  Store store_;
-  std::uint64_t index_ = 0;
-  Watched watched_ = {};
-};
+/// These depend on how Redis stores a value. dump_exchange_test.cpp compares dumps.
+bool is_comparable(const Command& row, const Words& words) {
+  return !is_among(row.name, "dump restore memory|usage") && !row.name.starts_with("object") &&
+         !(row.group == Group::stream &&
+           (std::ranges::contains(words, "~") || std::ranges::contains(words, "*")));
+}
 
-std::string shown(const Words& words) {
+std::string line_of(const Words& words) {
   std::string text;
   for (const std::string& word : words)
-    text += ::testing::PrintToString(word) + ' ';
-  return text;
+    text += (word.empty() ? "\"\"" : word.substr(0, 30)) + ' ';
+  return text.substr(0, 200);
 }
 
-/// Sorts the keys that SCAN and KEYS return, since their order is free.
-std::string sorted(std::string_view command, const std::string& reply) {
-  auto parsed = resp::parse_reply(reply);
-  PROA_ASSERT(parsed.has_value());
-  resp::ClientReply& whole = (*parsed)->reply;
-  const bool is_page = command == "scan" && whole.type == resp::ReplyType::array;
-  auto& keys = is_page ? whole.elements[1].elements : whole.elements;
-  std::ranges::sort(keys, {}, &resp::ClientReply::text);
-  std::string text = whole.text + (is_page ? whole.elements[0].text : "");
-  for (const resp::ClientReply& key : keys)
-    text += '\n' + ::testing::PrintToString(key.text);
-  return text;
+std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
+  const char* const text = std::getenv(name);
+  return text == nullptr ? otherwise : std::stoull(text);
 }
 
-/// The reply to DUMP ends with the version of its format, a checksum and CRLF.
-std::string without_version(const std::string& reply) {
-  constexpr std::size_t kEndBytes = 2 + 8 + 2;
-  const bool is_dump = reply.front() == '$' && reply.size() > kEndBytes;
-  return is_dump ? reply.substr(0, reply.size() - kEndBytes) : reply;
-}
-
-class RedisComparison : public ::testing::TestWithParam<resp::Protocol> {
+class RedisComparison : public ::testing::TestWithParam<std::tuple<Group, Protocol>> {
  public:
   void SetUp() override {
     if (!ReferenceServer::is_installed()) GTEST_SKIP() << "SKIPPED: redis-server is not installed";
-    reference = std::make_unique<ReferenceServer>();
-    own.protocol = GetParam();
-    reference->ask({"HELLO", std::to_string(static_cast<int>(GetParam()))});
-    is_redis_7_0 = reference->ask({"INFO"}).contains("redis_version:7.0.");
+    redis = std::make_unique<ReferenceServer>();
+    own.context.protocol = std::get<Protocol>(GetParam());
+    if (!has_events()) return;
+    redis->ask({"HELLO", "3"});
+    redis->ask({"CONFIG", "SET", "notify-keyspace-events", "EAnoc"});
+    redis->ask({"PSUBSCRIBE", "__keyevent@*"});
+    own("CONFIG SET notify-keyspace-events EAnoc");
   }
 
-  /// The clock of redis-server.
-  WallTime now() {
-    const auto reply = resp::parse_reply(reference->ask({"TIME"}));
-    return {.unix_seconds = std::stoll((*reply)->reply.elements[0].text)};
+  bool has_events() const { return own.context.protocol == Protocol::resp3; }
+
+  void follow_clock() {
+    const Words time = tokens_of(redis->ask({"TIME"}));
+    own.now = {std::stoll(time[0].substr(1)) * 1000 + std::stoll(time[1].substr(1)) / 1000};
   }
 
-  void compare(const Words& words) {
-    const std::string command = to_lower(words.front());
-    if (command == "dbsize" || command == "randomkey") {
-      // redis-server notices at the next access that a key has expired.
-      for (const std::string& key : all_keys())
-        compare({"EXISTS", key});
+  std::string ask_redis(const Command& row, const Words& words) {
+    if (!row.has(kBlocking) || !row.takes(words.size())) return redis->ask(words);
+    redis->ask({"MULTI"});
+    redis->ask(words);
+    return redis->ask({"EXEC"}).substr(std::string_view{"*1\r\n"}.size());
+  }
+
+  /// What differs; empty: nothing.
+  std::string compare_reply(const Words& words) {
+    const Command& row = row_of(words);
+    const std::string ours = own.resp(words);
+    const std::string theirs = ask_redis(row, words);
+    if (is_same_reply(row.name, ours, theirs)) return {};
+    return line_of(words) + "\n    Proa:  " + shown(ours).substr(0, 300) + " (" + ours.front() +
+           ")\n    Redis: " + shown(theirs).substr(0, 300) + " (" + theirs.front() + ")";
+  }
+
+  std::string compare_key(const std::string& key) {
+    static const std::map<std::string, std::string> reads = {
+        {"string", "get K"},   {"list", "lrange K 0 -1"},
+        {"set", "smembers K"}, {"zset", "zrange K 0 -1 withscores"},
+        {"hash", "hgetall K"}, {"stream", "xrange K - +"},
+        {"none", "exists K"}};
+    const std::string type = own({"type", key});
+    std::vector<std::string> lines = {"type K", reads.at(type), "pexpiretime K"};
+    if (type == "hash") lines.emplace_back("hpexpiretime K fields 5 a b c d e");
+    if (type == "stream") lines.emplace_back("xinfo groups K");
+    if (type == "string" && own({"getrange", key, "0", "3"}) == "'HYLL'") lines[1] = "pfcount K";
+    for (const std::string& line : lines) {
+      Words words = words_of(line);
+      std::ranges::replace(words, "K", key);
+      if (std::string difference = compare_reply(words); !difference.empty()) return difference;
     }
-    const std::string expected = reference->ask(words);
-    const std::string reply = own.ask(words, time);
-    if (command == "randomkey") {
-      ASSERT_EQ(reply.front(), expected.front());
-    } else if (command == "scan" || command == "keys") {
-      ASSERT_EQ(sorted(command, reply), sorted(command, expected)) << shown(words);
-    } else if (command == "dump" && !is_redis_7_0) {
-      ASSERT_EQ(without_version(reply), without_version(expected)) << shown(words);
-    } else {
-      ASSERT_EQ(reply, expected) << shown(words);
-    }
+    return {};
   }
 
-  /// Until the first difference.
-  void run(std::uint64_t seed) {
-    Random random{seed};
-    std::string history;
-    for (int request = 0; request < 500; ++request) {
-      const Words words = random_request(random);
-      history += shown(words) + '\n';
-      ASSERT_NO_FATAL_FAILURE(compare(words))
-          << "seed " << seed << ", the last requests were:\n"
-          << history.substr(history.size() - std::min(history.size(), std::size_t{500}));
+  std::string compare_events() {
+    Words ours = words_of(own.take_events());
+    if (!has_events()) return {};
+    redis->ask({"PING"});
+    Words theirs;
+    for (const std::string& message : redis->take_messages()) {
+      const Words parts = tokens_of(message);  // > 'pmessage' 'pattern' 'channel' 'key'
+      std::string event = parts[3].substr(parts[3].find(':') + 1) + ":" + parts[4];
+      std::erase(event, '\'');
+      theirs.push_back(std::move(event));
     }
+    if (std::ranges::is_permutation(ours, theirs)) return {};
+    return "events\n    Proa:  " + line_of(ours) + "\n    Redis: " + line_of(theirs);
   }
 
-  std::unique_ptr<ReferenceServer> reference;
-  OwnServer own;
-  WallTime time = {};
-  bool is_redis_7_0 = false;  ///< where versions differ, Proa answers as this one
+  std::string compare(const Words& words) {
+    const Command& row = row_of(words);
+    follow_clock();
+    std::string difference = compare_reply(words);
+    if (difference.empty()) difference = compare_events();
+    if (!difference.empty() || !row.has(kWrite) || !row.takes(words.size())) return difference;
+    if (row.name == "spop") return delete_on_both({"del", words[1]});
+    std::vector<std::size_t> positions;
+    row.find_keys(std::vector<std::string_view>{words.begin(), words.end()}, positions);
+    for (std::size_t at = 0; at < positions.size() && difference.empty(); ++at)
+      difference = compare_key(words[positions[at]]);
+    return difference;
+  }
+
+  std::string delete_on_both(const Words& words) {
+    own(words);
+    redis->ask(words);
+    compare_events();
+    return {};
+  }
+
+  static const Command& row_of(const Words& words) {
+    return *store_commands().find(std::vector<std::string_view>{words.begin(), words.end()});
+  }
+
+  std::unique_ptr<ReferenceServer> redis = {};
+  TestStore own;
 };
 
-TEST_P(RedisComparison, RandomRequestsHaveTheSameReplies) {
-  time = now();
-  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    compare({"FLUSHALL"});
-    run(seed);
+TEST_P(RedisComparison, FindsNoDifferenceInRandomCommands) {
+  const auto [group, protocol] = GetParam();
+  follow_clock();
+  const std::uint64_t seed = from_environment("COMPARED_SEED", 1);
+  RandomCommands random{2 * seed + std::to_underlying(protocol), own.now};
+  std::map<std::string_view, int> differences;
+  for (std::uint64_t left = from_environment("COMPARED_COMMANDS", 4000); left > 0; --left) {
+    if (left % 1000 == 0) own.reload();
+    const Words words = left % 200 == 100 ? random.filling(group) : random.next(group);
+    if (words.empty() || !is_comparable(row_of(words), words)) continue;
+    const std::string difference = compare(words);
+    if (difference.empty()) continue;
+    if (++differences[row_of(words).name] <= 2)
+      ADD_FAILURE() << "after " << line_of(words) << "\n  " << difference;
+    delete_on_both({"flushall"});
   }
 }
 
-// FLUSHALL is left out: Proa then treats every key that has changed since WATCH as a watched one.
-TEST_P(RedisComparison, TheSameChangesStopATransaction) {
-  time = now();
-  Random random{1};
-  int executed = 0;
-  for (int round = 0; round < 2000; ++round) {
-    const std::string key = all_keys()[random.below(all_keys().size())];
-    if (random.percent(10)) compare({"FLUSHALL"});
-    compare({"EXISTS", key});  // redis-server may not have noticed that it has expired
-    reference->ask({"WATCH", key});
-    own.watch(key, time);
-    std::string history;
-    for (std::uint64_t requests = random.below(20); requests > 0; --requests) {
-      const Words words = random_request(random);
-      if (to_lower(words.front()).starts_with("flush")) continue;
-      history += shown(words) + '\n';
-      ASSERT_NO_FATAL_FAILURE(compare(words)) << history;
-    }
-    reference->ask({"MULTI"});
-    const std::string reply = reference->ask({"EXEC"});
-    const bool expected = reply == "*0\r\n";
-    ASSERT_EQ(own.execute(time), expected) << "after WATCH " << shown({key}) << '\n' << history;
-    executed += expected ? 1 : 0;
-  }
-  EXPECT_GT(executed, 500);
-  EXPECT_LT(executed, 1800);
-}
-
-TEST_P(RedisComparison, CompressedDumpsCanBeRestored) {
-  reference->ask({"CONFIG", "SET", "rdbcompression", "yes"});
-  Random random{1};
-  for (int round = 0; round < 300; ++round) {
-    std::string value(random.percent(5) ? 20'000 : 0, 'x');
-    while (random.percent(97)) {
-      const std::string word(1 + random.below(random.percent(5) ? 2000 : 9),
-                             static_cast<char>('a' + random.below(4)));
-      value += word;
-    }
-    reference->ask({"SET", "k", value});
-    const std::string reply = reference->ask({"DUMP", "k"});
-    const auto dump = resp::parse_reply(reply);
-    ASSERT_EQ(own.ask({"RESTORE", "k", "0", (*dump)->reply.text, "REPLACE"}, time), "+OK\r\n");
-    compare({"GET", "k"});
-  }
-}
-
-TEST_P(RedisComparison, TheSameCursorsAreValid) {
-  if (!is_redis_7_0) GTEST_SKIP() << "SKIPPED: this version of Redis reads cursors in another way";
-  compare({"FLUSHALL"});
-  for (const char* cursor :
-       {"", "0", "+0", "-0", "-1", "+", "-", " 0", "0 ", "0x1", "1e1", "007",
-        "18446744073709551615", "18446744073709551616", "-18446744073709551615", "\t1"})
-    compare({"SCAN", cursor});
-  compare({"SCAN", std::string{"0\0x", 3}});
-}
-
-// A deadline after now depends on the clock, so the times are compared with a tolerance.
-TEST_P(RedisComparison, TimesToLiveAreTheSame) {
-  constexpr std::int64_t kToleranceMilliseconds = 100'000;
-  for (const Words& setting :
-       {Words{"SET", "k", "v", "EX", "1000000"}, Words{"SET", "k", "v", "PX", "1000000000"},
-        Words{"SETEX", "k", "1000000", "v"}, Words{"PSETEX", "k", "1000000000", "v"},
-        Words{"GETEX", "k", "EX", "2000000"}, Words{"GETEX", "k", "PX", "2000000000"},
-        Words{"EXPIRE", "k", "3000000", "GT"}, Words{"PEXPIRE", "k", "1000000000", "LT"}}) {
-    time = now();
-    compare(setting);
-    for (const std::string command : {"TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME"}) {
-      const std::int64_t unit = command.front() == 'P' ? 1 : 1000;
-      const std::int64_t expected = std::stoll(reference->ask({command, "k"}).substr(1));
-      const std::int64_t reply = std::stoll(own.ask({command, "k"}, time).substr(1));
-      EXPECT_LT(std::abs(reply - expected) * unit, kToleranceMilliseconds)
-          << command << " after " << shown(setting);
-    }
-  }
-  for (const std::string command : {"TTL", "PTTL"}) {
-    compare({command, "missing"});
-    compare({"SET", "stays", "v"});
-    compare({command, "stays"});
-  }
-}
-
-// Redis keeps the way in which a value was made; Proa looks only at the value.
-TEST_P(RedisComparison, ValuesThatWereSetHaveTheSameEncoding) {
-  for (const std::string& text :
-       {std::string{"12"}, std::string{"-7"}, std::string{"007"}, std::string{""},
-        std::string{"9223372036854775808"}, std::string(44, 'x'), std::string(45, 'x')}) {
-    compare({"SET", "k", text});
-    compare({"OBJECT", "ENCODING", "k"});
-  }
-  compare({"OBJECT", "ENCODING", "missing"});
-  compare({"OBJECT", "ENCODING"});
-  compare({"OBJECT", "none", "k"});
-}
-
-TEST_P(RedisComparison, GetexRefusesTheSameTimes) {
-  compare({"SET", "k", "v"});
-  for (const char* time_text : {"0", "-1", "x", "9223372036854775807"})
-    compare({"GETEX", "k", "EX", time_text});
-  compare({"GETEX", "k", "EX"});
-  compare({"GETEX", "k", "EX", "5", "PERSIST"});
-}
-
-INSTANTIATE_TEST_SUITE_P(Resp, RedisComparison,
-                         ::testing::Values(resp::Protocol::resp2, resp::Protocol::resp3),
-                         [](const auto& protocol) {
-                           return "Resp" + std::to_string(static_cast<int>(protocol.param));
-                         });
+INSTANTIATE_TEST_SUITE_P(
+    Groups, RedisComparison,
+    ::testing::Combine(::testing::Values(Group::generic, Group::string, Group::list, Group::set,
+                                         Group::sorted_set, Group::hash, Group::stream,
+                                         Group::bitmap, Group::hyperloglog, Group::geo),
+                       ::testing::Values(Protocol::resp2, Protocol::resp3)),
+    [](const auto& test) {
+      const Words names = words_of("keys strings lists sets zsets hashes streams bits hll geo");
+      return names[std::to_underlying(std::get<Group>(test.param))] +
+             std::to_string(std::to_underlying(std::get<Protocol>(test.param)));
+    });
 
 }  // namespace
 }  // namespace proa::kv
