@@ -11,8 +11,6 @@
 namespace proa::kv {
 namespace {
 
-constexpr std::size_t kSetIntegersMax = 512;
-
 /// Integers of 2, 4 or 8 bytes.
 struct PackedIntegers {
   std::string_view bytes = {};
@@ -66,7 +64,7 @@ class IntegerPacker {
 
   std::size_t width_;
   std::size_t size_ = 0;
-  std::array<char, kSetIntegersMax * sizeof(std::int64_t)> bytes_;
+  std::array<char, Set::kIntegersMax * sizeof(std::int64_t)> bytes_;
 };
 
 std::uint8_t packed_width_of(std::int64_t number) {
@@ -118,7 +116,7 @@ bool Set::add(std::string_view member) {
   if (has_integers()) {
     if (contains(member)) return false;
     const auto number = parse_integer(member);
-    if (number && size() < kSetIntegersMax) {
+    if (number && size() < Set::kIntegersMax) {
       add_integer(*number);
       return true;
     }
@@ -179,7 +177,7 @@ Result<Set> Set::load(PieceSource& source) {
   } else if (width == 2 || width == 4 || width == 8) {
     PROA_TRY(const std::string_view bytes, source.next());
     const PackedIntegers numbers{bytes, width};
-    if (bytes.size() % width != 0 || numbers.size() > kSetIntegersMax || !numbers.is_ascending())
+    if (bytes.size() % width != 0 || numbers.size() > Set::kIntegersMax || !numbers.is_ascending())
       return fail(Errc::corrupt, "the integers of a set are invalid");
     if (!bytes.empty()) set.members_.set({}, bytes);
   }

@@ -11,11 +11,12 @@
 
 namespace proa::kv {
 
-/// While it has only had integers, and at most 512, its members are in numeric order, as in Redis.
+/// While it has only had integers, and at most kIntegersMax, its members are in numeric order.
 /// Afterwards they have the order of a Dictionary.
 class Set {
  public:
   static constexpr Type kType = Type::set;
+  static constexpr std::size_t kIntegersMax = 512;
 
   /// A member, or the end. Valid until the set changes.
   class Cursor {
