@@ -90,6 +90,7 @@ struct Wait {
   std::vector<std::string> keys = {};      ///< a change of one may end the wait
   /// The command for later attempts, if it differs: XREAD replaces `$` by an id.
   std::vector<std::string> arguments = {};
+  std::chrono::milliseconds retry_after = {};  ///< if not 0: try again then, also without a change
 };
 
 /// The replies to the first commands of a batch, in their order.

@@ -43,7 +43,7 @@ struct Call {
   std::optional<std::chrono::milliseconds> timeout_in_seconds(std::size_t at) const;
   std::optional<std::chrono::milliseconds> timeout_in_milliseconds(std::size_t at) const;
 
-  /// A blocking command has found nothing. It must have changed nothing, and writes the reply for
+  /// A blocking command has found nothing. It has taken nothing, and writes the reply for
   /// a timeout. The server first runs such a command as a read, and makes it an entry when it asks
   /// to change a key. So an idle worker causes no entry.
   void wait(std::chrono::milliseconds timeout, Args waited_keys);

@@ -69,8 +69,7 @@ bool is_same_reply(std::string_view name, const std::string& ours, const std::st
 /// These depend on how Redis stores a value. dump_exchange_test.cpp compares dumps.
 bool is_comparable(const Command& row, const Words& words) {
   return !is_among(row.name, "dump restore memory|usage") && !row.name.starts_with("object") &&
-         !(row.group == Group::stream &&
-           (std::ranges::contains(words, "~") || std::ranges::contains(words, "*")));
+         !(row.group == Group::stream && std::ranges::contains(words, "*"));
 }
 
 std::string line_of(const Words& words) {
@@ -91,6 +90,7 @@ class RedisComparison : public ::testing::TestWithParam<std::tuple<Group, Protoc
     if (!ReferenceServer::is_installed()) GTEST_SKIP() << "SKIPPED: redis-server is not installed";
     redis = std::make_unique<ReferenceServer>();
     own.context.protocol = std::get<Protocol>(GetParam());
+    redis->ask({"CONFIG", "SET", "stream-node-max-entries", "1"});  // so trimming with ~ is exact
     if (!has_events()) return;
     redis->ask({"HELLO", "3"});
     redis->ask({"CONFIG", "SET", "notify-keyspace-events", "EAnoc"});
