@@ -1,25 +1,29 @@
 """Finds the programs that the parts run, and says how to get a missing one."""
 
+import os
 import pathlib
 import shutil
 from collections.abc import Iterable
 
-PACKAGES = {"redis-benchmark": "redis-tools", "redis-server": "redis-server"}  # of Debian
+PACKAGES = {"redis-benchmark": "redis-tools"}  # of Debian
+PEERS = pathlib.Path(os.environ.get("XDG_CACHE_HOME", "~/.cache")).expanduser() / "proa/peers/bin"
+PEER_PROGRAMS = ("redis-server", "valkey-server", "valkey-benchmark")
 GO_PROGRAMS = {"raft_load": "hashicorp/raft", "client_load": "etcd"}
 
 
 def find(binaries: pathlib.Path, name: str) -> pathlib.Path | None:
     if name not in PACKAGES:
-        return binaries / name if (binaries / name).is_file() else None
+        program = (PEERS if name in PEER_PROGRAMS else binaries) / name
+        return program if program.is_file() else None
     found = shutil.which(name)
-    if name == "redis-server":  # redis-check-rdb is the same program, if it is started by this name
-        found = found or shutil.which("redis-check-rdb")
     return pathlib.Path(found) if found else None
 
 
 def advice(binaries: pathlib.Path, name: str) -> str:
     if name in PACKAGES:
         return f"{name} is not installed. On Debian: apt-get install {PACKAGES[name]}"
+    if name in PEER_PROGRAMS:
+        return f"{PEERS / name} is missing. Install micromamba; tools/setup then gets it from conda-forge."
     if name in GO_PROGRAMS:
         return f"{binaries / name} ({GO_PROGRAMS[name]}) is missing. Install Go; make bench then builds it."
     return f"{binaries / name} is missing. Build the target {name.removesuffix('.so')}."

@@ -66,7 +66,7 @@ def versions_of_peers(run: Run) -> list[str]:
         return subprocess.check_output(command, text=True).split()[2]
 
     versions = []
-    if (redis := run.folder / "redis" / "redis-server").exists():
+    if redis := programs.find(run.binaries, "redis-server"):
         versions.append(f"Redis {third_word(redis, '--version').removeprefix('v=')}")
     if run.has("client_load"):
         versions.append(f"etcd {third_word(run.binaries / 'client_load', 'etcd', '--version')}")

@@ -32,11 +32,9 @@ Rates = dict[str, list[float]]  # requests a second in each turn, by name of the
 
 
 @contextlib.contextmanager
-def redis_server(installed: pathlib.Path, folder: pathlib.Path, *words: object) -> Iterator[int]:
+def redis_server(program: pathlib.Path, folder: pathlib.Path, *words: object) -> Iterator[int]:
     """Its port."""
-    program = folder / "redis-server"
     folder.mkdir()
-    program.symlink_to(installed)
     port = free_ports(1)[0]
     server = Process([program, "--port", port, "--bind", "127.0.0.1", "--dir", folder, "--save", "",
                       "--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", 0,

@@ -24,7 +24,7 @@ constexpr std::string_view kReady = "ready to accept connections";
 
 std::filesystem::path path_of_program(const std::string& name) {
   using Path = std::filesystem::path;
-  if (const char* const peers = std::getenv("PROA_PEERS")) return Path{peers} / "bin" / name;
+
   const char* const home = std::getenv("HOME");
   const char* const cache = std::getenv("XDG_CACHE_HOME");
   return (cache != nullptr ? cache : Path{home != nullptr ? home : ""} / ".cache") /
