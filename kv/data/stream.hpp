@@ -7,6 +7,7 @@
 
 #include "kv/data/stream_groups.hpp"
 #include "kv/data/stream_id.hpp"
+#include "kv/data/stream_producers.hpp"
 #include "kv/data/tree.hpp"
 #include "kv/data/type.hpp"
 #include "kv/unix_time.hpp"
@@ -72,6 +73,7 @@ class Stream {
 
   StreamHistory history = {};
   StreamGroups groups = {};
+  StreamProducers producers = {};
 
  private:
   void append(const StreamEntry& entry);

@@ -59,7 +59,7 @@ class StreamGroups {
   /// Valid until the next change. Empty for 0.
   std::string_view name_of(const StreamGroup& group, std::uint64_t consumer) const;
   void for_each_consumer(const StreamGroup& group, Fn<bool(const StreamConsumer&)> visit) const;
-  void put(const StreamGroup& group, StreamConsumer& consumer);  ///< as for a group
+  void put(const StreamGroup& group, StreamConsumer& consumer);          ///< as for a group
   void erase(const StreamGroup& group, const StreamConsumer& consumer);  ///< with its entries
 
   std::uint64_t pending(const StreamGroup& group) const;
@@ -69,7 +69,7 @@ class StreamGroups {
   void for_each_pending(const StreamGroup& group, StreamRange range, PendingVisit visit) const;
   void for_each_pending_of(const StreamGroup& group, std::uint64_t consumer, StreamRange range,
                            PendingVisit visit) const;
-  /// By the time of delivery, and then by id.
+  /// Released entries first, then by the time of delivery, and then in the order of `put`.
   void for_each_pending_by_age(const StreamGroup& group, PendingVisit visit) const;
   void put(const StreamGroup& group, const PendingEntry& entry);  ///< adds or replaces it
   bool erase(const StreamGroup& group, StreamId id);

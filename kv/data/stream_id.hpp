@@ -29,6 +29,8 @@ struct StreamId {
 struct StreamRange {
   StreamId first = {};
   StreamId last = StreamId::max();
+
+  constexpr bool has(StreamId id) const { return first <= id && id <= last; }
 };
 
 }  // namespace proa::kv
