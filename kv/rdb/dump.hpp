@@ -1,18 +1,20 @@
 #pragma once
 
-#include <variant>
+#include <string_view>
 
-#include "kv/level1/reply.hpp"
+#include "kv/data/value.hpp"
+#include "kv/unix_time.hpp"
 #include "proa/base/bytes.hpp"
+#include "proa/base/result.hpp"
 
 namespace proa::kv {
 
 // Values in the format of DUMP: the type, the value as in a snapshot of Redis (RDB), the version of
 // that format in 2 bytes and a CRC-64 of everything before in 8 bytes, both little endian.
 
-/// As Redis 7.0 without compression, which every server from that version on can restore.
-SharedBytes dump_of(ByteView value);
-/// Also accepts a compressed value. The refusal has the words of Redis.
-std::variant<SharedBytes, Refusal> restored(ByteView dump);
+/// In the oldest version that expresses the value. Leaves out expired fields.
+SharedBytes dump_of(const Value& value, UnixTime now);
+/// The detail of an error is the reply of Redis. Errors: corrupt, unsupported_protocol.
+Result<Value> value_of_dump(std::string_view dump);
 
 }  // namespace proa::kv

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "proa/base/result.hpp"
+
+namespace proa::kv::rdb {
+
+/// From the format LZF. The result must have exactly `bytes`. Errors: corrupt.
+Result<std::string> decompress(std::string_view input, std::size_t bytes);
+
+}  // namespace proa::kv::rdb
