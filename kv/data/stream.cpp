@@ -162,6 +162,12 @@ StreamId Stream::id_at(std::uint64_t rank) const { return stream_id_in(entries_[
 
 std::uint64_t Stream::rank_of(StreamId id) const { return first_from_id(entries_, id).rank(); }
 
+std::uint64_t Stream::count(StreamRange range) const {
+  if (range.first > range.last) return 0;
+  const std::optional<StreamId> end = range.last.next();
+  return (end ? rank_of(*end) : size()) - rank_of(range.first);
+}
+
 bool Stream::contains(StreamId id) const {
   const Tree::Cursor cursor = first_from_id(entries_, id);
   return cursor && stream_id_in(*cursor) == id;

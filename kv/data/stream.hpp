@@ -61,6 +61,7 @@ class Stream {
   StreamId id_at(std::uint64_t rank) const;
   StreamId first_id() const { return size() == 0 ? StreamId{} : id_at(0); }
   std::uint64_t rank_of(StreamId id) const;  ///< the number of entries with lower ids
+  std::uint64_t count(StreamRange range) const;
   bool contains(StreamId id) const;
   std::optional<StreamEntry> find(StreamId id) const;
   void for_each(StreamRange range, Visit visit) const;

@@ -38,9 +38,8 @@ std::optional<StreamId> StreamProducers::find(Message message, UnixTime now) con
   return id && *id >= oldest_at(now) ? id : std::nullopt;
 }
 
-void StreamProducers::add(Message message, StreamId id, UnixTime now) {
+void StreamProducers::add(Message message, StreamId id) {
   if (const std::optional<StreamId> too_old = find(message)) forget(message, *too_old);
-  forget_some(now);
   const StreamItem prefix = message_key(MessageOrder::producer).name(message.producer);
   if (const PrefixRanks ranks{items_, *prefix}; ranks.count >= limits_.messages) {
     StreamItemReader oldest{items_[ranks.first].substr((*prefix).size())};

@@ -29,7 +29,7 @@ class StreamProducers {
   };
 
   std::optional<StreamId> find(Message message, UnixTime now) const;
-  void add(Message message, StreamId id, UnixTime now);  ///< `find` has not found it
+  void add(Message message, StreamId id);  ///< `find` has not found it
   void count_duplicate() { ++duplicates_; }
   void forget_some(UnixTime now);  ///< of those that are too old
   Limits limits() const { return limits_; }
