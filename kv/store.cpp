@@ -4,37 +4,38 @@
 #include <string>
 #include <utility>
 
-#include "kv/level1/command_format.hpp"
-#include "kv/level1/command_runner.hpp"
+#include "kv/batch_runner.hpp"
+#include "kv/keys/image_lease.hpp"
+#include "kv/keys/key_sampler.hpp"
 #include "kv/keys/snapshot_format.hpp"
 #include "kv/keys/table_digest.hpp"
-#include "kv/level1/table_reader.hpp"
-#include "kv/limits.hpp"
+#include "kv/level1/apply.hpp"
 
 namespace proa::kv {
 namespace {
 
+/// So many entries are decoded and prefetched together.
+constexpr std::size_t kEntriesPerGroup = 32;
+/// A decoded batch with more arguments does not keep its memory.
+constexpr std::size_t kKeptArgumentsMax = 4096;
+/// Store::Reader::prefetch does not decode a longer batch.
+constexpr std::size_t kPrefetchedBatchBytesMax = 1024;
+
 class ImageSnapshot final : public Fsm::Snapshot {
  public:
-  ImageSnapshot(std::unique_ptr<TableImage> image, std::optional<UnixTime> log_time)
-      : image_(std::move(image)), log_time_(log_time) {}
+  explicit ImageSnapshot(ImageLease image) : image_(std::move(image)) {}
   Result<void> write_to(SnapshotSink& sink) override {
-    return write_snapshot(*image_, log_time_, sink);
+    return write_snapshot(*image_.take(), sink);
   }
   bool is_copy() const override { return true; }
 
  private:
-  std::unique_ptr<TableImage> image_;
-  std::optional<UnixTime> log_time_;
+  ImageLease image_;
 };
 
-Refusal query_failed(const Error& error) {
-  return {"CLUSTERDOWN not executed: this server has stopped: " + error.detail};
-}
-
 /// The command is committed, so newer servers execute it.
-Refusal command_failed(const Error& error) {
-  return {
+level1::Reply old_entry_failed(const Error& error) {
+  return level1::Refusal{
       "TIMEOUT outcome unknown: the write may or may not have happened: this server has stopped: " +
       error.detail};
 }
@@ -47,114 +48,199 @@ Error exceeds_memory(const std::string& data, std::uint64_t capacity) {
                     "it with --memory-limit off"};
 }
 
-bool is_version_2(ByteView command) {
-  return static_cast<std::uint8_t>(command.front()) >= kCommandVersion2;
+bool is_of_level_1(const Committed& entry) {
+  return entry.command.empty() || static_cast<std::uint8_t>(entry.command.front()) < kBatchVersion;
 }
 
-/// A search passes empty shards and copies keys. kWorkMax does not count that.
-std::size_t work_beside_the_limit(const Query& query, const Reply& reply) {
-  const bool is_keys = query.kind == QueryKind::matching;
-  if (is_keys && std::holds_alternative<Refusal>(reply)) return kMatchingBytesMax;
-  const bool searches =
-      is_keys || query.kind == QueryKind::scan || query.kind == QueryKind::random_key;
-  return searches ? kShards + encoded_bytes(reply) : 0;
-}
-
-/// For a command whose reply is not wanted. A query before a write stays: its work decides
-/// whether that write is executed.
-void drop_last_queries(Command& command) {
-  auto* const transaction = std::get_if<TransactionCommand>(&command);
-  if (transaction == nullptr) return;
-  std::vector<Step>& steps = transaction->steps;
-  while (!steps.empty() && std::holds_alternative<QueryStep>(steps.back()))
-    steps.pop_back();
-}
-
-std::size_t commands_in(const Result<Command>& entry) {
-  const auto* const transaction = entry ? std::get_if<TransactionCommand>(&*entry) : nullptr;
-  return transaction == nullptr ? 1 : std::max<std::size_t>(transaction->steps.size(), 1);
-}
-
-/// Decodes a few entries from `position` on. Returns how many commands they have in the log.
-std::size_t decode_next(std::span<const Committed> batch, std::size_t position,
-                        const Responses& responses, std::vector<Result<Command>>& commands) {
-  const std::size_t end = std::min(batch.size(), position + Prefetcher::kRequests);
-  commands.clear();
-  commands.reserve(end - position);
-  std::size_t count = 0;
-  for (; position < end; ++position) {
-    Result<Command>& command = commands.emplace_back(decode_command(batch[position].command));
-    count += commands_in(command);
-    if (command && !responses.wanted(position)) drop_last_queries(*command);
-  }
-  return count;
+void release_if_large(Batch& batch) {
+  if (batch.arguments.capacity() + batch.watched.capacity() > kKeptArgumentsMax) batch = {};
 }
 
 }  // namespace
 
-void Store::apply(std::span<const Committed> batch, Responses& responses) {
-  std::optional<Error> failure = state_.with([&](State& state) {
-    Prefetcher prefetcher{state.table};
-    std::vector<Result<Command>> commands;
-    for (std::size_t position = 0; position < batch.size();) {
-      state.applied.commands += decode_next(batch, position, responses, commands);
-      for (const Result<Command>& command : commands)
-        if (command) prefetcher.add(*command);
-      prefetcher.run();
-      for (Result<Command>& command : commands) {
-        Reply reply = apply_one(state, batch[position], command);
-        if (responses.wanted(position)) responses.set(position, std::move(reply));
-        if (state.table.bytes() > capacity_ && !state.failure)
-          state.failure = exceeds_memory("the data of the log", capacity_);
-        ++position;
-      }
+struct Store::State {
+  struct Decoded {
+    Batch batch = {};
+    Result<void> result = {};
+  };
+
+  State(std::uint64_t bytes_max, Fn<Instant()> clock)
+      : capacity(bytes_max), runner(databases, events, std::move(clock)) {}
+
+  void apply(std::span<const Committed> entries, Responses& responses);
+  void decode(std::span<const Committed> entries);
+  Result<Replies> apply_batch(const Committed& entry, const Decoded& decoded, bool is_wanted);
+  level1::Reply apply_old(const Committed& entry, bool is_wanted);
+  void free_returned_images();
+  Figures figures() const;
+
+  std::uint64_t capacity;
+  Databases databases = {};
+  EventCollector events = {};
+  BatchRunner runner;
+  std::optional<Error> failure = {};
+  std::shared_ptr<ReturnedImages> returned_images = std::make_shared<ReturnedImages>();
+  std::vector<Decoded> group = {};
+  Batch read = {};
+  Random random{0};  ///< for samples
+  std::uint64_t entries_applied = 0;
+  std::uint64_t commands_applied = 0;
+  std::uint64_t expired_by_old_entries = 0;
+  std::uint64_t restores = 0;
+};
+
+void Store::State::apply(std::span<const Committed> entries, Responses& responses) {
+  free_returned_images();
+  for (std::size_t position = 0; position < entries.size(); ++position) {
+    if (position % kEntriesPerGroup == 0) decode(entries.subspan(position));
+    const Committed& entry = entries[position];
+    const bool is_wanted = responses.wanted(position);
+    if (is_of_level_1(entry)) {
+      level1::Reply reply = apply_old(entry, is_wanted);
+      if (is_wanted) responses.set(position, std::move(reply));
+      ++commands_applied;
+    } else {
+      Decoded& decoded = group[position % kEntriesPerGroup];
+      Result<Replies> replies = apply_batch(entry, decoded, is_wanted);
+      if (is_wanted) responses.set(position, std::move(replies));
+      commands_applied += decoded.result ? std::max<std::size_t>(decoded.batch.steps.size(), 1) : 1;
+      release_if_large(decoded.batch);
     }
-    state.applied.entries += batch.size();
-    update_figures(state);
-    return state.failure;
+    if (databases.bytes() > capacity && !failure)
+      failure = exceeds_memory("the data of the log", capacity);
+  }
+  entries_applied += entries.size();
+}
+
+/// The first entries.
+void Store::State::decode(std::span<const Committed> entries) {
+  const std::size_t count = std::min(entries.size(), kEntriesPerGroup);
+  if (group.size() < count) group.resize(count);
+  for (std::size_t at = 0; at < count; ++at) {
+    if (is_of_level_1(entries[at])) continue;
+    group[at].result = group[at].batch.decode(entries[at].command);
+    if (group[at].result && count > 1) runner.add_to_prefetch(group[at].batch);
+  }
+  runner.prefetch();
+}
+
+Result<Replies> Store::State::apply_batch(const Committed& entry, const Decoded& decoded,
+                                          bool is_wanted) {
+  if (!failure && !decoded.result && decoded.result.error().code == Errc::unsupported_protocol) {
+    failure = decoded.result.error();
+    failure->detail = "entry " + to_string(entry.index) + " of the log is " + failure->detail;
+  }
+  if (failure) return fail(*failure);
+  if (!decoded.result) return fail(decoded.result.error());
+  if (!databases.log_time) databases.to_change(0).remember_deletions(previous(entry.index));
+  databases.log_time = std::max(databases.now(), unix_time(entry.appended_at));
+  databases.has_batches = true;
+  Replies replies;
+  runner.apply(decoded.batch, entry.index, is_wanted ? &replies : nullptr);
+  return replies;
+}
+
+level1::Reply Store::State::apply_old(const Committed& entry, bool is_wanted) {
+  if (failure) return old_entry_failed(*failure);
+  if (databases.has_batches)
+    return level1::Refusal{"TRYAGAIN not executed: the cluster has just been upgraded"};
+  Table& table = databases.to_change(0);
+  const std::uint64_t expired_before = table.expired();
+  Result<level1::Reply> reply = level1::apply(entry, is_wanted, table, databases.log_time);
+  table.tidy();
+  expired_by_old_entries += table.expired() - expired_before;
+  if (events.interest().all_keys) events.replaced_keys();
+  if (reply) return *std::move(reply);
+  failure = std::move(reply).error();
+  return old_entry_failed(*failure);
+}
+
+void Store::State::free_returned_images() {
+  auto images = returned_images->with([](auto& all) { return std::exchange(all, {}); });
+  for (DatabasesImage& image : images) {
+    for (TableImage& table : image.tables)
+      databases.to_change(0).cleared().add(std::move(table.shards));
+  }
+}
+
+Store::Figures Store::State::figures() const {
+  const Keyspace::Counts& counts = runner.counts();
+  Figures figures{.bytes = databases.bytes(),
+                  .log_time = databases.now(),
+                  .level = databases.has_batches ? 2U : 1U,
+                  .entries = entries_applied,
+                  .commands = commands_applied,
+                  .expired_keys = counts.expired_keys + expired_by_old_entries,
+                  .expired_fields = counts.expired_fields,
+                  .evicted_keys = counts.evicted_keys,
+                  .hits = counts.hits,
+                  .misses = counts.misses,
+                  .restores = restores};
+  UnixTime next = {};
+  for (std::size_t database = 0; const Table& table : databases.used()) {
+    figures.databases[database++] = {table.size(), table.expiring()};
+    figures.all.keys += table.size();
+    figures.all.expiring_keys += table.expiring();
+    next = earlier_deadline(next, table.next_deadline());
+  }
+  if (next != UnixTime{}) figures.next_deadline = wall_time(next);
+  return figures;
+}
+
+Store::Store() : Store(Options{}) {}
+
+Store::Store(Options options)
+    : state_(std::make_unique<State>(options.capacity, std::move(options.clock))),
+      stopped_(std::move(options.stopped)),
+      capacity_(options.capacity) {
+  state_.with([&](const auto& state) { publish(*state); });
+}
+
+Store::~Store() = default;
+
+void Store::apply(std::span<const Committed> batch, Responses& responses) {
+  Events events;
+  std::optional<Error> failure = state_.with([&](const auto& state) {
+    state->events.set_interest(interest_.copy());
+    state->apply(batch, responses);
+    events = state->events.take();
+    publish(*state);
+    return state->failure;
   });
+  if (!events.empty()) tell(std::move(events));
   if (failure) report(*std::move(failure));
+}
+
+void Store::publish(const State& state) {
+  const Figures figures = state.figures();
+  published_.with([&](Published& published) {
+    published.figures = figures;
+    published.settings = state.databases.settings;
+  });
+}
+
+void Store::tell(Events events) {
+  if (const auto listener = listener_.copy()) (*listener)(std::move(events));
 }
 
 void Store::report(Error failure) {
   if (stopped_) std::exchange(stopped_, {})(std::move(failure));
 }
 
-Reply Store::apply_one(State& state, const Committed& entry, Result<Command>& command) {
-  if (state.failure) return command_failed(*state.failure);
-  if (!command && command.error().code == Errc::unsupported_protocol) {
-    command.error().detail =
-        "entry " + to_string(entry.index) + " of the log is " + command.error().detail;
-    state.failure = std::move(command).error();
-    return command_failed(*state.failure);
-  }
-  if (!command) return Refusal{"ERR the command cannot be decoded: " + command.error().detail};
-  if (state.time || is_version_2(entry.command)) {
-    // At the first command of version 2, since a snapshot of version 1 has no deleted keys.
-    if (!state.time) state.table.remember_deletions(previous(entry.index));
-    state.time = std::max(state.log_time(), unix_time(entry.appended_at));
-  }
-  const bool only_expires = std::holds_alternative<ExpireCommand>(*command);
-  state.table.free_cleared(only_expires ? kClearedKeysPerExpire : kClearedKeysPerEntry);
-  state.table.erase_due(state.log_time(),
-                        only_expires ? kDueKeysPerExpireMax : kDueKeysPerEntryMax);
-  return CommandRunner{state.table, entry.index, state.log_time()}.run(*command);
-}
-
 Result<std::unique_ptr<Fsm::Snapshot>> Store::snapshot() {
-  using Made = Result<std::unique_ptr<Snapshot>>;
-  return state_.with([](State& state) -> Made {
-    if (state.failure) return fail(*state.failure);
-    return std::unique_ptr<Snapshot>{
-        std::make_unique<ImageSnapshot>(state.table.image(), state.time)};
+  return state_.with([](const auto& state) -> Result<std::unique_ptr<Snapshot>> {
+    if (state->failure) return fail(*state->failure);
+    return std::unique_ptr<Snapshot>{std::make_unique<ImageSnapshot>(
+        ImageLease{state->databases.image(), state->returned_images})};
   });
 }
 
 Fsm::DigestTask Store::digest() {
-  return state_.with([](State& state) -> DigestTask {
-    if (state.failure) return {};
-    return [image = state.table.image(), time = state.log_time()]() -> Result<std::uint64_t> {
-      return digest_of(*image, time);
+  return state_.with([](const auto& state) -> DigestTask {
+    if (state->failure) return {};
+    ImageLease lease{state->databases.image(), state->returned_images};
+    return [image = std::move(lease)]() mutable -> Result<std::uint64_t> {
+      return digest_of(*image.take());
     };
   });
 }
@@ -171,91 +257,122 @@ Result<std::int64_t> Store::restore_at(ByteSource& source, UnixTime time_max, Lo
   PROA_TRY(StoredState stored, read_snapshot(source, {.time_max = time_max,
                                                       .changed_at = changed_at,
                                                       .bytes_max = capacity_ - present}));
-  if (stored.table.bytes() > capacity_ - present) {
+  if (stored.databases.bytes() > capacity_ - present) {
     Error why = exceeds_memory(
         present == 0 ? "the snapshot" : "the snapshot together with the present data", capacity_);
     if (present > 0) why.detail += ". Or replace it by an empty server, which needs no second copy";
-    state_.with([&](State& state) { state.failure = why; });
+    state_.with([&](const auto& state) { state->failure = why; });
     report(why);
     return fail(why);
   }
-  State old = {.table = std::move(stored.table), .time = stored.log_time};
-  state_.with([&](State& state) {
-    std::swap(state, old);
-    state.table.add_expired(old.table.expired());
-    state.applied = old.applied;
-    state.restores = old.restores + 1;
-    update_figures(state);
+  state_.with([&](const auto& state) {
+    state->free_returned_images();
+    std::swap(state->databases, stored.databases);
+    state->failure.reset();
+    ++state->restores;
+    publish(*state);
   });
-  return stored.milliseconds_back;  // frees the old table outside the lock
+  tell({.has_gap = true});
+  return stored.milliseconds_back;  // frees the old keys outside the lock
 }
 
-Reply Store::answer(const Query& query) const {
-  return state_.with([&](const State& state) -> Reply {
-    if (state.failure) return query_failed(*state.failure);
-    const UnixTime now = state.log_time();
-    return reply_of(TableReader{state.table, now, now, ++state.answers}.answer(query));
-  });
-}
-
-std::optional<Reply> Store::answer(const Query& query, WallTime now) const {
-  return read([&](Reader reader) { return reader.answer(query, now); });
-}
-
-std::optional<Reply> Store::Reader::answer(const Query& query, WallTime now, std::size_t work_max) {
-  if (state_.failure) return query_failed(*state_.failure);
-  TableReader reader{state_.table, state_.log_time(), unix_time(now), ++state_.answers, work_max};
-  Reply reply = reply_of(reader.answer(query));
-  if (reader.work_left() > 0) work_ += work_beside_the_limit(query, reply);
-  work_ += work_max - reader.work_left() + query.keys.size() * kWorkPerKey;
-  if (reader.needs_entry()) return std::nullopt;
-  if (query.kind == QueryKind::range) range_copies_.unshare(std::get<SharedBytes>(reply));
-  return reply;
-}
-
-std::optional<std::size_t> Store::try_value_bytes(ByteView key) const {
-  return state_.try_with([&](const State& state) {
-    const Item* const item = state.table.find(key).item;
-    return item == nullptr ? std::size_t{0} : item->value.size();
+void Store::serve(State& state, Fn<void(Reader&)>& use) const {
+  Reader reader{state};
+  use(reader);
+  release_if_large(state.read);
+  published_.with([&](Published& published) {
+    published.figures.hits = state.runner.counts().hits;
+    published.figures.misses = state.runner.counts().misses;
   });
 }
 
-void Store::update_figures(const State& state) {
-  const Table& table = state.table;
-  figures_.with([&](Figures& figures) {
-    figures = {.keys = table.size(),
-               .expiring_keys = table.expiring(),
-               .expired_keys = table.expired(),
-               .bytes = table.bytes(),
-               .next_deadline = table.next_deadline(),
-               .log_time = state.log_time(),
-               .applied = state.applied,
-               .restores = state.restores};
-  });
+void Store::read(Fn<void(Reader&)> use) const {
+  state_.with([&](const auto& state) { serve(*state, use); });
 }
 
-std::uint64_t Store::key_count() const { return figures_.copy().keys; }
-
-std::uint64_t Store::expiring_key_count() const { return figures_.copy().expiring_keys; }
-
-std::uint64_t Store::expired_key_count() const { return figures_.copy().expired_keys; }
-
-std::uint64_t Store::bytes() const { return figures_.copy().bytes; }
-
-std::optional<WallTime> Store::next_deadline() const {
-  const UnixTime next = figures_.copy().next_deadline;
-  if (next == UnixTime{}) return std::nullopt;
-  return wall_time(next);
+bool Store::try_read(Fn<void(Reader&)> use) const {
+  const auto serve_now = [&](const auto& state) {
+    serve(*state, use);
+    return true;
+  };
+  return state_.try_with(serve_now).has_value();
 }
 
-UnixTime Store::log_time() const { return figures_.copy().log_time; }
+Result<std::optional<Replies>> Store::Reader::answer(ByteView batch, WallTime now,
+                                                     std::size_t reply_bytes) {
+  if (state_.failure) return fail(*state_.failure);
+  PROA_TRY(state_.read.decode(batch));
+  return state_.runner.answer(state_.read, unix_time(now), reply_bytes);
+}
 
-Store::AppliedCounts Store::applied_counts() const { return figures_.copy().applied; }
+void Store::Reader::prefetch(std::span<const ByteView> batches) {
+  const auto is_large = [](const Table& one) { return one.size() >= Prefetcher::kTableKeysMin; };
+  if (batches.size() < 2 || std::ranges::none_of(state_.databases.used(), is_large)) return;
+  for (const ByteView batch : batches.first(std::min(batches.size(), Prefetcher::kKeysMax))) {
+    // `answer` reports a damaged batch.
+    if (batch.size() <= kPrefetchedBatchBytesMax && state_.read.decode(batch))
+      state_.runner.add_to_prefetch(state_.read);
+  }
+  state_.runner.prefetch();
+}
 
-std::uint64_t Store::restores() const { return figures_.copy().restores; }
+void Store::Reader::touch(ByteView batch, WallTime now) {
+  if (state_.read.decode(batch)) state_.runner.touch(state_.read, unix_time(now));
+}
+
+std::uint64_t Store::Reader::bytes_of(std::uint8_t database, std::string_view key) const {
+  const Record* const record = state_.databases[database].find(KeyView{key});
+  if (record == nullptr) return 0;
+  return record->type() == Type::string ? record->text().size() : record->bytes();
+}
+
+std::vector<Store::Sample> Store::Reader::sample(std::size_t count, bool only_expiring,
+                                                 WallTime now) {
+  const UnixTime time = std::max(unix_time(now), state_.databases.now());
+  std::vector<Sample> samples;
+  while (samples.size() < count) {
+    const auto [database, record] = draw_key(state_.databases, only_expiring, state_.random);
+    if (record == nullptr) break;
+    samples.push_back({.database = database,
+                       .key = std::string{record->name()},
+                       .bytes = record->bytes(),
+                       .deadline = record->deadline(),
+                       .modified = record->modified(),
+                       .idle_seconds = record->usage().idle_seconds(time),
+                       .frequency = record->usage().frequency(time)});
+  }
+  return samples;
+}
+
+std::uint64_t Store::Reader::restores() const { return state_.restores; }
+
+void Store::set_listener(Fn<void(Events)> listener) {
+  auto next = listener ? std::make_shared<Fn<void(Events)>>(std::move(listener)) : nullptr;
+  listener_.with([&](auto& present) { present.swap(next); });
+}
+
+void Store::set_interest(Interest interest) {
+  interest_.with([&](Interest& present) { present = interest; });
+}
+
+Store::Figures Store::figures() const {
+  return published_.with([](const Published& published) { return published.figures; });
+}
+
+std::uint64_t Store::bytes() const {
+  return published_.with([](const Published& published) { return published.figures.bytes; });
+}
+
+std::uint64_t Store::restores() const {
+  return published_.with([](const Published& published) { return published.figures.restores; });
+}
+
+std::shared_ptr<const Settings> Store::settings() const {
+  return published_.with([](const Published& published) { return published.settings; });
+}
 
 std::optional<Error> Store::failure() const {
-  return state_.with([](const State& state) { return state.failure; });
+  return state_.with([](const auto& state) { return state->failure; });
 }
 
 }  // namespace proa::kv

@@ -14,6 +14,7 @@
 #include "kv/settings.hpp"
 #include "kv/unix_time.hpp"
 #include "proa/base/fn.hpp"
+#include "proa/base/guarded.hpp"
 #include "proa/port/fsm.hpp"
 
 namespace proa::kv {
@@ -75,7 +76,6 @@ class Store final : public Fsm {
     /// that have a deadline. It does not count as a use.
     std::vector<Sample> sample(std::size_t count, bool only_expiring, WallTime now);
     std::uint64_t restores() const;  ///< as in Figures
-    State& state() { return state_; }
 
    private:
     friend Store;
@@ -91,11 +91,13 @@ class Store final : public Fsm {
     };
     std::array<Database, kDatabases> databases = {};
     Database all = {};
-    std::uint64_t bytes = 0;  ///< an estimate of the memory that keys and values use
+    std::uint64_t bytes =
+        0;  ///< an estimate of the memory that keys and values use, not deleted ones
     /// The earliest deadline of a key or field, or a past time while memory waits to be freed. When
     /// it is due, the leader appends an entry without commands; each removes a limited number.
     std::optional<WallTime> next_deadline = {};
-    UnixTime log_time = {};  ///< UnixTime{} before the first entry of version 2 or more
+    UnixTime log_time = {};   ///< UnixTime{} before the first entry of version 2 or more
+    std::uint64_t level = 1;  ///< that a snapshot of this state needs
     // Since the start.
     std::uint64_t entries = 0;
     std::uint64_t commands = 0;  ///< at least one for each entry
@@ -112,7 +114,7 @@ class Store final : public Fsm {
   ~Store() override;
 
   void apply(std::span<const Committed> batch, Responses& responses) override;
-  Result<std::unique_ptr<Snapshot>> snapshot() override;  ///< copies no keys
+  Result<std::unique_ptr<Snapshot>> snapshot() override;  ///< copies no keys; write it once
   Result<void> restore(ByteSource& source) override;
   /// The same, but the time of the log moves back to `time_max` if it is later. Each key keeps the
   /// time that it has left. Returns the milliseconds by which it has moved. Not for a replica: it
@@ -139,6 +141,23 @@ class Store final : public Fsm {
   std::shared_ptr<const Settings> settings() const;
 
   std::optional<Error> failure() const;
+
+ private:
+  struct Published {
+    Figures figures = {};
+    std::shared_ptr<const Settings> settings = {};
+  };
+  void serve(State& state, Fn<void(Reader&)>& use) const;
+  void publish(const State& state);
+  void tell(Events events);
+  void report(Error failure);
+
+  Guarded<std::unique_ptr<State>> state_;
+  mutable Guarded<Published> published_;
+  Guarded<Interest> interest_;
+  Guarded<std::shared_ptr<Fn<void(Events)>>> listener_;
+  Fn<void(Error)> stopped_;
+  std::uint64_t capacity_;
 };
 
 }  // namespace proa::kv

@@ -1,27 +1,19 @@
 #include "kv/data/edited_value.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <memory>
+
+#include "kv/limits.hpp"
 
 namespace proa::kv {
 namespace {
 
-/// Frees the memory of an edited value, and knows how much of it is in use.
+/// Frees the memory of an edited value, and knows its size.
 struct EditedMemory {
   std::byte* begin = nullptr;
-  std::size_t used = 0;
   std::size_t size = 0;
   void operator()(const std::byte* memory) const { delete[] memory; }
 };
-
-EditedMemory* memory_of(const SharedBytes& value) {
-  return std::get_deleter<EditedMemory>(value.owner());
-}
-
-void copy(ByteView from, std::byte* to) {
-  if (!from.empty()) std::memcpy(to, from.data(), from.size());
-}
 
 bool is_only_owner(const SharedBytes& value) {
   if (value.owner().use_count() != 1) return false;
@@ -31,46 +23,28 @@ bool is_only_owner(const SharedBytes& value) {
   return true;
 }
 
-bool may_write_in_place(const SharedBytes& value, std::size_t offset, std::size_t bytes_after) {
-  const EditedMemory* const memory = memory_of(value);
-  if (memory == nullptr || value.data() != memory->begin || bytes_after > memory->size)
-    return false;
-  // A longer value may use the bytes behind this one.
-  const bool is_unused = value.size() == memory->used && offset >= memory->used;
-  return is_unused || is_only_owner(value);
-}
-
-std::shared_ptr<const void> copy_with_room(const SharedBytes& value, std::size_t bytes) {
-  // An edited value that grows will probably grow again.
-  const bool grows_again = memory_of(value) != nullptr && bytes > value.size();
-  if (grows_again) bytes = std::max(bytes, std::min(bytes + bytes / 4, kValueBytesMax));
+SharedBytes copy_with_room(const SharedBytes& value, std::size_t bytes) {
   auto* const fresh = new std::byte[bytes];
-  copy(value, fresh);
-  return {fresh, EditedMemory{.begin = fresh, .size = bytes}};
+  std::ranges::copy(value.view(), fresh);
+  return {{fresh, EditedMemory{.begin = fresh, .size = bytes}}, {fresh, value.size()}};
 }
 
 }  // namespace
 
-SharedBytes append(const SharedBytes& value, ByteView more) {
-  return overwrite(value, value.size(), more);
-}
-
-SharedBytes overwrite(const SharedBytes& value, std::size_t offset, ByteView part) {
-  const std::size_t bytes = std::max(value.size(), offset + part.size());
-  std::shared_ptr<const void> owner =
-      may_write_in_place(value, offset, bytes) ? value.owner() : copy_with_room(value, bytes);
-  EditedMemory& memory = *std::get_deleter<EditedMemory>(owner);
-  if (offset > value.size()) std::memset(memory.begin + value.size(), 0, offset - value.size());
-  copy(part, memory.begin + offset);
-  memory.used = bytes;
-  return {std::move(owner), ByteView{memory.begin, bytes}};
-}
-
-void RangeCopies::unshare(SharedBytes& range) {
-  const EditedMemory* const memory = memory_of(range);
-  if (memory == nullptr || range.size() > std::min(bytes_left_, memory->size / kFraction)) return;
-  bytes_left_ -= range.size();
-  range = SharedBytes::copy_of(range.view());
+void make_editable(SharedBytes& value, std::size_t bytes_min) {
+  const std::size_t bytes = std::max(value.size(), bytes_min);
+  const auto* const memory = std::get_deleter<EditedMemory>(value.owner());
+  const bool fits = memory != nullptr && value.data() == memory->begin && bytes <= memory->size;
+  if (!fits || !is_only_owner(value)) {
+    // An edited value that grows will probably grow again.
+    const bool grows_again = memory != nullptr && bytes > value.size();
+    const std::size_t with_room = std::max(bytes, std::min(bytes + bytes / 4, kStringBytesMax));
+    value = copy_with_room(value, grows_again ? with_room : bytes);
+  }
+  const std::size_t before = value.size();
+  if (bytes == before) return;
+  value = {value.owner(), {value.data(), bytes}};
+  std::ranges::fill(editable_bytes(value).subspan(before), '\0');
 }
 
 }  // namespace proa::kv

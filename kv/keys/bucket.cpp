@@ -7,10 +7,9 @@
 
 namespace proa::kv {
 
-Bucket::Bucket(const Bucket& other)
-    : copied_at(other.copied_at), size_(other.size_), hashes_(other.hashes_) {
+Bucket::Bucket(const Bucket& other) : Owners(other), size_(other.size_), hashes_(other.hashes_) {
   other.prefetch_records();
-  std::ranges::transform(other.records(), records_.begin(), &Record::copy);
+  std::ranges::copy(other.records(), records_.begin());
 }
 
 // A binary search of so few hashes is slower: the processor cannot predict its branches.
@@ -21,47 +20,37 @@ std::size_t Bucket::rank_of(std::uint32_t hash) const {
   return rank;
 }
 
-std::size_t Bucket::rank_of(KeyView key) const {
-  std::size_t rank = rank_of(key.hash);
-  while (rank < size_ && hashes_[rank] == key.hash && records_[rank]->key() < key)
-    ++rank;
-  return rank;
-}
-
-Record* Bucket::find(KeyView key) const {
+std::size_t Bucket::find(KeyView key) const {
   for (std::size_t at = rank_of(key.hash); at < size_ && hashes_[at] == key.hash; ++at) {
-    if (records_[at]->key().text == key.text) return records_[at].get();
+    if (records_[at]->name() == key.text) return at;
   }
-  return nullptr;
+  return size_;
 }
 
-void Bucket::prefetch_records() const {
-  for (const Record::Owner& record : records())
+void Bucket::prefetch_records(std::size_t from_rank) const {
+  for (const Shared<Record>& record : records().subspan(from_rank))
     record->prefetch();
-  for (const Record::Owner& record : records())
-    record->prefetch_value();
 }
 
-Record& Bucket::insert(KeyView key) {
+void Bucket::insert(std::uint32_t hash, Shared<Record> record) {
   PROA_ASSERT(size_ < kKeysMax);
-  Record::Owner record = Record::make(key);
-  const std::size_t rank = rank_of(key);
+  std::size_t rank = rank_of(hash);
+  while (rank < size_ && hashes_[rank] == hash && records_[rank]->name() < record->name())
+    ++rank;
   for (std::size_t at = size_++; at > rank; --at) {
     hashes_[at] = hashes_[at - 1];
     records_[at] = std::move(records_[at - 1]);
   }
-  hashes_[rank] = key.hash;
+  hashes_[rank] = hash;
   records_[rank] = std::move(record);
-  return *records_[rank];
 }
 
-Record::Owner Bucket::remove(KeyView key) {
-  std::size_t at = rank_of(key);
-  PROA_ASSERT(at < size_);
-  Record::Owner record = std::move(records_[at]);
-  for (--size_; at < size_; ++at) {
-    hashes_[at] = hashes_[at + 1];
-    records_[at] = std::move(records_[at + 1]);
+Shared<Record> Bucket::remove(std::size_t rank) {
+  PROA_ASSERT(rank < size_);
+  Shared<Record> record = std::move(records_[rank]);
+  for (--size_; rank < size_; ++rank) {
+    hashes_[rank] = hashes_[rank + 1];
+    records_[rank] = std::move(records_[rank + 1]);
   }
   return record;
 }
@@ -72,7 +61,7 @@ void Bucket::move_from(std::size_t rank, Bucket& to) {
     to.hashes_[to.size_] = hashes_[at];
     to.records_[to.size_] = std::move(records_[at]);
   }
-  size_ = rank;
+  size_ = static_cast<std::uint32_t>(rank);
 }
 
 }  // namespace proa::kv

@@ -1,36 +1,60 @@
 #include "kv/keys/cleared_keys.hpp"
 
+#include <utility>
+
 namespace proa::kv {
 namespace {
 
-/// Freeing so many bytes of values takes about as long as freeing a key.
-constexpr std::size_t kValueBytesPerKey = 4096;
-
-std::int64_t counted_keys(const Bucket& bucket) {
-  std::size_t bytes = 0;
-  for (const Record::Owner& record : bucket.records())
-    bytes += record->item.value.size();
-  return static_cast<std::int64_t>(bucket.size() + bytes / kValueBytesPerKey);
-}
+/// Freeing so many bytes of strings takes about as long as freeing a key.
+constexpr std::size_t kTextBytesPerKey = 4096;
 
 }  // namespace
 
-void ClearedKeys::free(std::size_t keys) {
-  for (std::size_t freed = 0; freed < keys && !due_.empty(); ++freed) {
-    due_.back().erase(due_.back().begin());
-    if (due_.back().empty()) due_.pop_back();
+void ClearedKeys::add(Shards shards) {
+  for (Shared<Shard>& shard : shards.take()) {
+    if (shard && shard.is_alone() && shard->size() > 0) shards_.push_back(std::move(shard));
   }
+}
+
+void ClearedKeys::add(Shared<Record> record) {
+  if (record->type() == Type::string) return;
+  // By a copy, since an image may drop the record at any time.
+  Value value = record->value();
+  record = {};
+  std::visit(
+      [this]<class Object>(Object& object) {
+        if constexpr (requires { Object::kType; }) std::move(object).discard(garbage_);
+      },
+      value);
+}
+
+void ClearedKeys::free(std::size_t keys) {
   keys_to_free_ += static_cast<std::int64_t>(keys);
   while (keys_to_free_ > 0) {
     if (!buckets_.empty()) {
-      keys_to_free_ -= counted_keys(*buckets_.back().bucket);
-      buckets_.pop_back();
+      free_last_bucket();
     } else if (!shards_.empty()) {
-      buckets_ = shards_.back()->slots;
+      for (const Shard::Slot& slot : shards_.back()->slots())
+        buckets_.push_back(slot.bucket);
       shards_.pop_back();
     } else {
       keys_to_free_ = 0;
     }
+  }
+  garbage_.free(keys);
+}
+
+void ClearedKeys::free_last_bucket() {
+  const Shared<Bucket> bucket = std::move(buckets_.back());
+  buckets_.pop_back();
+  --keys_to_free_;
+  if (!bucket.is_alone()) return;
+  bucket->prefetch_records();
+  while (bucket->size() > 0) {
+    Shared<Record> record = bucket->remove(bucket->size() - 1);
+    const std::size_t text_bytes = record->type() == Type::string ? record->text().size() : 0;
+    keys_to_free_ -= static_cast<std::int64_t>(1 + text_bytes / kTextBytesPerKey);
+    add(std::move(record));
   }
 }
 

@@ -10,6 +10,11 @@
 
 namespace proa::kv {
 
+/// UnixTime{} stands for none.
+constexpr UnixTime earlier_deadline(UnixTime a, UnixTime b) {
+  return a == UnixTime{} || (b != UnixTime{} && b < a) ? b : a;
+}
+
 /// Deadlines with the hashes of their keys, the earliest first.
 class Deadlines {
  public:

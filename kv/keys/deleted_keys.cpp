@@ -6,12 +6,14 @@
 namespace proa::kv {
 
 void DeletedKeys::forget(LogIndex index) {
-  keys_.assign(kSets * kKeysPerSet, {});
+  is_on_ = true;
+  keys_.clear();
   forgotten_ = std::max(forgotten_, index);
 }
 
 void DeletedKeys::add(Key key) {
-  if (!is_on()) return;
+  if (!is_on() || key.modified == LogIndex{}) return;
+  if (keys_.empty()) keys_.resize(kSets * kKeysPerSet);
   const std::span<Key> set{&keys_[set_of(key.hash)], kKeysPerSet};
   Key* oldest = set.data();
   for (Key& one : set) {
@@ -26,7 +28,7 @@ void DeletedKeys::add(Key key) {
 }
 
 LogIndex DeletedKeys::modified(std::uint32_t hash) const {
-  if (!is_on()) return forgotten_;
+  if (keys_.empty()) return forgotten_;
   const std::span<const Key> set{&keys_[set_of(hash)], kKeysPerSet};
   const auto found = std::ranges::find_if(
       set, [&](const Key& one) { return one.modified > LogIndex{} && one.hash == hash; });

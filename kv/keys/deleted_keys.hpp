@@ -21,7 +21,7 @@ class DeletedKeys {
 
   /// Begins to remember, or forgets all keys. None may have been changed after `index`.
   void forget(LogIndex index);
-  bool is_on() const { return !keys_.empty(); }
+  bool is_on() const { return is_on_; }
 
   /// Does nothing before the first forget().
   void add(Key key);
@@ -37,7 +37,9 @@ class DeletedKeys {
   static constexpr std::size_t kKeysPerSet = 16;
   static std::size_t set_of(std::uint32_t hash) { return hash % kSets * kKeysPerSet; }
 
-  std::vector<Key> keys_ = {};  ///< the hash decides the set, which is filled from its first place
+  /// The hash decides the set, which is filled from its first place. Empty until a key is added.
+  std::vector<Key> keys_ = {};
+  bool is_on_ = false;
   LogIndex forgotten_ = {};
 };
 

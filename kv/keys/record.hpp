@@ -53,6 +53,8 @@ class alignas(8) Record {
 
   static Shared<Record> make(std::string_view name, std::string_view text, UnixTime deadline);
   static Shared<Record> make(std::string_view name, Value value, UnixTime deadline);
+  /// Has room to extend a string to `text_bytes_min`. Shares a long string or a collection.
+  Shared<Record> copy(UnixTime deadline, std::size_t text_bytes_min = 0) const;
   Record(const Record&) = delete;
   Record& operator=(const Record&) = delete;
 
@@ -66,7 +68,7 @@ class alignas(8) Record {
 
   /// Of a string.
   std::string_view text() const {
-    if (kind_ == kLongString) return text_of(*object<SharedBytes>(object_offset()));
+    if (kind_ == kLongString) return text_of(*long_text());
     return {at(name_offset() + name_bytes_), text_bytes_};
   }
   SharedBytes shared_text() const;  ///< the same; a short one is copied
@@ -125,10 +127,14 @@ class alignas(8) Record {
   Record() = default;
   static Shared<Record> allocate(std::uint32_t kind, std::string_view name, std::size_t text_bytes,
                                  UnixTime deadline);
+  static Shared<Record> holding(std::string_view name, Value value, UnixTime deadline);
+  /// The size of the allocation for so many bytes after the header. The allocator rounds so, too.
+  static std::size_t rounded(std::size_t bytes) { return (sizeof(Record) + bytes + 15) / 16 * 16; }
   std::size_t object_offset() const { return has_deadline_ != 0 ? sizeof(UnixTime) : 0; }
   std::size_t name_offset() const { return object_offset() + kObjectBytes[kind_]; }
   std::size_t allocated_bytes(std::size_t text_bytes) const;
-  bool resize_short_text(std::size_t bytes);
+  bool has_room_for(std::size_t text_bytes) const;
+  SharedBytes* long_text() const { return object<SharedBytes>(object_offset()); }
   /// `offset` counts from the end of the header.
   char* at(std::size_t offset) const {
     return reinterpret_cast<char*>(const_cast<Record*>(this)) + sizeof(Record) + offset;

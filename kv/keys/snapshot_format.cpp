@@ -4,8 +4,8 @@
 #include <array>
 #include <string>
 #include <utility>
-#include <vector>
 
+#include "kv/keys/snapshot_blocks.hpp"
 #include "kv/limits.hpp"
 #include "proa/base/checksum.hpp"
 #include "proa/base/detail/byte_reader.hpp"
@@ -15,197 +15,260 @@ namespace proa::kv {
 namespace {
 
 constexpr std::string_view kMagic = "proa kv\n";
-constexpr std::uint32_t kVersion1 = 1;
-constexpr std::uint32_t kVersion2 = 2;
+constexpr std::uint32_t kVersionWithTime = 2;
+constexpr std::uint32_t kVersionWithTypes = 3;
 constexpr std::size_t kHeaderBytes = 20;
-constexpr std::size_t kHeaderBytesOfVersion2 = 16;  ///< after the others
-constexpr std::size_t kBlockHeadBytes = 8;
-constexpr std::size_t kBlockBytes = std::size_t{256} << 10;
-/// An almost full block and the largest record.
-constexpr std::size_t kBlockBytesMax = kBlockBytes + kKeyBytesMax + kValueBytesMax + 64;
-constexpr std::uint8_t kString = 0;
-constexpr std::uint8_t kDeletedKey = 255;
+constexpr std::size_t kHeaderBytesWithTime = 16;  ///< after the others
+constexpr std::uint8_t kSettingRecord = 253;
+constexpr std::uint8_t kDatabaseRecord = 254;
+constexpr std::uint8_t kDeletedKeyRecord = 255;
 constexpr UnixTime kFirstDeadline{1};  ///< 0 means that there is none
 
-Result<void> write_block(ByteWriter& records, std::uint32_t& chain, SnapshotSink& sink) {
-  chain = crc32c(records.view(), chain);
-  ByteWriter head;
-  head.u32(static_cast<std::uint32_t>(records.size()));
-  head.u32(chain);
-  PROA_TRY(sink.write(head.view()));
-  if (records.size() > 0) PROA_TRY(sink.write(records.view()));
-  records.clear();
-  return {};
-}
-
-Result<void> read_exactly(ByteSource& source, std::span<std::byte> buffer) {
-  while (!buffer.empty()) {
-    PROA_TRY(const std::size_t got, source.read(buffer));
-    if (got == 0) {
-      return fail(Errc::corrupt, "the snapshot of the key-value store ends " +
-                                     std::to_string(buffer.size()) +
-                                     " bytes too early; it is incomplete: use an older one");
-    }
-    buffer = buffer.subspan(got);
+void write_table(const TableImage& table, bool has_deadlines, SnapshotBlockWriter& to) {
+  for (const DeletedKeys::Key& key : table.deleted.keys()) {
+    if (key.modified == LogIndex{}) continue;
+    to.bytes().u8(kDeletedKeyRecord).varint(key.modified.value).u32(key.hash);
   }
-  return {};
+  table.shards.visit_from(0, [&](std::uint32_t, const Record& record) {
+    to.bytes().u8(std::to_underlying(record.type())).varint(record.modified().value);
+    if (has_deadlines) to.add_number(static_cast<std::uint64_t>(record.deadline().milliseconds));
+    to.add(record.name());
+    if (record.type() == Type::string) to.add(record.text());
+    record.visit_collection([&](const auto& collection) { collection.save(to); });
+    return to.end_record();
+  });
 }
 
-struct Header {
+struct SnapshotHeader {
+  std::uint32_t version = 0;
   std::uint64_t keys = 0;
   std::optional<UnixTime> log_time = {};
   LogIndex forgotten = {};
   std::uint32_t checksum = 0;
 };
 
-Result<Header> read_header(ByteSource& source) {
+Result<SnapshotHeader> read_snapshot_header(ByteSource& source) {
   std::array<std::byte, kHeaderBytes> bytes = {};
-  PROA_TRY(read_exactly(source, bytes));
+  PROA_TRY(read_snapshot_bytes(source, bytes));
   if (text_of(ByteView{bytes}.first(kMagic.size())) != kMagic) {
     return fail(Errc::corrupt,
                 "not a snapshot of the key-value store: it does not start with `proa kv`");
   }
   ByteReader from{ByteView{bytes}.subspan(kMagic.size())};
-  const std::uint32_t version = from.u32();
-  if (version != kVersion1 && version != kVersion2) {
+  SnapshotHeader header{.version = from.u32(), .keys = from.u64(), .checksum = crc32c(bytes)};
+  if (header.version == 0 || header.version > kVersionWithTypes) {
     return fail(Errc::unsupported_protocol,
-                "the snapshot of the key-value store has version " + std::to_string(version) +
-                    ", this server reads up to " + std::to_string(kVersion2) +
-                    "; install the version that wrote it");
+                "the snapshot of the key-value store has version " +
+                    std::to_string(header.version) + ", this server reads up to " +
+                    std::to_string(kVersionWithTypes) + "; install the version that wrote it");
   }
-  const std::uint64_t keys = from.u64();
-  Header header{.keys = keys, .checksum = crc32c(bytes)};
-  if (version == kVersion1) return header;
-  std::array<std::byte, kHeaderBytesOfVersion2> more = {};
-  PROA_TRY(read_exactly(source, more));
+  if (header.version < kVersionWithTime) return header;
+  std::array<std::byte, kHeaderBytesWithTime> more = {};
+  PROA_TRY(read_snapshot_bytes(source, more));
   ByteReader from_more{more};
-  const std::uint64_t milliseconds = from_more.u64();
+  const std::uint64_t time = from_more.u64();
   header.forgotten.value = from_more.u64();
-  if (milliseconds > static_cast<std::uint64_t>(kClockMax.milliseconds)) {
-    return fail(Errc::corrupt, "the snapshot has the impossible time " +
-                                   std::to_string(milliseconds) +
-                                   "; it is damaged: use an older one");
-  }
-  header.log_time = UnixTime{static_cast<std::int64_t>(milliseconds)};
+  if (time > static_cast<std::uint64_t>(kClockMax.milliseconds))
+    return fail(damaged_snapshot("the snapshot has the impossible time " + std::to_string(time)));
+  header.log_time = UnixTime{static_cast<std::int64_t>(time)};
   header.checksum = crc32c(more, header.checksum);
   return header;
 }
 
-Result<void> read_record(ByteReader& from, LogIndex changed_at, StoredState& into) {
-  const std::uint8_t type = from.u8();
-  const bool is_deleted = type == kDeletedKey && into.log_time;
-  if (type != kString && !is_deleted) {
+/// Puts the records of a snapshot into a state.
+class SnapshotLoader {
+ public:
+  SnapshotLoader(SnapshotBlockReader& from, LogIndex changed_at, StoredState& into)
+      : from_(from), changed_at_(changed_at), state_(into) {}
+
+  Result<void> read_record() {
+    PROA_TRY(const std::string_view first, from_.raw(1));
+    const auto type = static_cast<std::uint8_t>(first.front());
+    const Databases& all = state_.databases;
+    if (type == std::to_underlying(Type::string)) return read_key(Type::string);
+    if (type == kDeletedKeyRecord && all.log_time) return read_deleted_key();
+    if (all.has_batches) {
+      if (type <= std::to_underlying(Type::stream)) return read_key(static_cast<Type>(type));
+      if (type == kSettingRecord) return read_setting();
+      if (type == kDatabaseRecord) return read_database();
+    }
     return fail(Errc::unsupported_protocol,
                 "the snapshot holds a value of type " + std::to_string(type) +
-                    ", this server knows strings; install the version that wrote it");
+                    ", which this server does not know; install the version that wrote it");
   }
-  const std::uint64_t modified = std::max(from.varint(), changed_at.value);
-  if (is_deleted) {
-    const std::uint32_t hash = from.u32();
-    PROA_TRY(from.finish_stored());
-    into.table.add_deleted({.hash = hash, .modified = LogIndex{modified}});
+
+ private:
+  Table& table() { return state_.databases.to_change(database_); }
+
+  Result<std::uint64_t> read_number(std::uint64_t max) {
+    PROA_TRY(const std::uint64_t number, from_.next_number());
+    if (number > max) return fail(damaged_snapshot("a number of the snapshot is above its limit"));
+    return number;
+  }
+
+  Result<LogIndex> read_index() {
+    PROA_TRY(const std::uint64_t index, read_number(Record::kModifiedMax.value));
+    return std::max(LogIndex{index}, changed_at_);
+  }
+
+  Result<void> read_setting() {
+    PROA_TRY(const std::string_view piece, from_.next());
+    const std::string name{piece};
+    PROA_TRY(const std::string_view value, from_.next());
+    Settings settings = *state_.databases.settings;
+    if (const Result<void> set = settings.set(name, value); !set)
+      return fail(damaged_snapshot("a setting of the snapshot is invalid: " + set.error().detail));
+    state_.databases.settings = std::make_shared<const Settings>(std::move(settings));
     return {};
   }
-  UnixTime deadline = {};
-  if (into.log_time) {
-    const std::uint64_t stored = from.varint(INT64_MAX);
-    const std::int64_t moved = static_cast<std::int64_t>(stored) - into.milliseconds_back;
-    if (stored != 0) deadline = std::max(UnixTime{moved}, kFirstDeadline);
-  }
-  const ByteView key = from.varbytes(kKeyBytesMax);
-  const ByteView value = from.varbytes(kValueBytesMax);
-  PROA_TRY(from.finish_stored());
-  into.table.load(key, {.value = SharedBytes::copy_of(value), .modified = LogIndex{modified}},
-                  deadline);
-  return {};
-}
 
-/// The records of the next block; empty after the last one.
-Result<std::vector<std::byte>> read_block(ByteSource& source, std::uint32_t& chain) {
-  std::array<std::byte, kBlockHeadBytes> head = {};
-  PROA_TRY(read_exactly(source, head));
-  ByteReader from{head};
-  const std::uint32_t bytes = from.u32();
-  const std::uint32_t checksum = from.u32();
-  if (bytes > kBlockBytesMax) {
-    return fail(Errc::corrupt, "a block of the snapshot has a size of " + std::to_string(bytes) +
-                                   " bytes, above the limit of " + std::to_string(kBlockBytesMax) +
-                                   "; the snapshot is damaged: use an older one");
+  Result<void> read_database() {
+    PROA_TRY(database_, read_number(kDatabases - 1));
+    PROA_TRY(const LogIndex forgotten, read_index());
+    PROA_TRY(const std::uint64_t swapped_at, read_number(forgotten.value));
+    table().remember_deletions(forgotten);
+    table().set_swapped_at(LogIndex{swapped_at});
+    return {};
   }
-  std::vector<std::byte> records(bytes);
-  PROA_TRY(read_exactly(source, records));
-  chain = crc32c(records, chain);
-  if (chain != checksum) {
-    return fail(
-        Errc::corrupt,
-        "a block of the snapshot of the key-value store does not match its checksum; the snapshot "
-        "is damaged: use an older one");
+
+  Result<void> read_deleted_key() {
+    PROA_TRY(const LogIndex modified, read_index());
+    PROA_TRY(const std::string_view hash, from_.raw(sizeof(std::uint32_t)));
+    table().add_deleted({.hash = ByteReader{view_of(hash)}.u32(), .modified = modified});
+    return {};
   }
-  return records;
+
+  Result<UnixTime> read_deadline() {
+    if (!state_.databases.log_time) return UnixTime{};
+    PROA_TRY(const std::uint64_t stored, read_number(INT64_MAX));
+    const UnixTime moved{static_cast<std::int64_t>(stored) - state_.milliseconds_back};
+    return stored == 0 ? UnixTime{} : std::max(moved, kFirstDeadline);
+  }
+
+  Result<void> read_key(Type type) {
+    PROA_TRY(const LogIndex modified, read_index());
+    PROA_TRY(const UnixTime deadline, read_deadline());
+    PROA_TRY(const std::uint64_t name_bytes, read_number(kKeyBytesMax));
+    PROA_TRY(name_, from_.raw(name_bytes));
+    if (type != Type::string && modified == LogIndex{})
+      return fail(damaged_snapshot("a collection of the snapshot has no index"));
+    PROA_TRY(Shared<Record> record, read_value(type, deadline));
+    record->set_modified(modified);
+    record->usage().set(state_.databases.now(), Usage::kFirstFrequency);
+    if (table().load(std::move(record))) return {};
+    return fail(damaged_snapshot("the snapshot holds a key twice"));
+  }
+
+  Result<Shared<Record>> read_value(Type type, UnixTime deadline) {
+    switch (type) {
+      case Type::list:
+        return read_collection<List>(deadline);
+      case Type::set:
+        return read_collection<Set>(deadline);
+      case Type::sorted_set:
+        return read_collection<SortedSet>(deadline);
+      case Type::hash:
+        return read_collection<Hash>(deadline);
+      case Type::stream:
+        return read_collection<Stream>(deadline);
+      case Type::string:
+        break;
+    }
+    const std::size_t bytes_max = state_.databases.has_batches ? kStringBytesMax : kValueBytesMax;
+    PROA_TRY(const std::uint64_t bytes, read_number(bytes_max));
+    if (bytes > Record::kShortTextBytesMax) {
+      PROA_TRY(std::string text, from_.take(bytes));
+      return Record::make(name_, Value{SharedBytes::take(std::move(text))}, deadline);
+    }
+    PROA_TRY(const std::string_view text, from_.raw(bytes));
+    return Record::make(name_, text, deadline);
+  }
+
+  template <class Collection>
+  Result<Shared<Record>> read_collection(UnixTime deadline) {
+    PROA_TRY(Collection collection, Collection::load(from_));
+    if (collection.empty()) return fail(damaged_snapshot("a collection of the snapshot is empty"));
+    if (const std::int64_t back = state_.milliseconds_back; back > 0) {
+      if constexpr (Collection::kType == Type::hash) collection.move_deadlines_back(back);
+      if constexpr (Collection::kType == Type::stream) collection.move_times_back(back);
+    }
+    return Record::make(name_, Value{std::move(collection)}, deadline);
+  }
+
+  SnapshotBlockReader& from_;
+  LogIndex changed_at_;
+  StoredState& state_;
+  std::size_t database_ = 0;
+  std::string name_ = {};
+};
+
+StoredState state_without_keys(const SnapshotHeader& header, const ReadingOptions& options) {
+  StoredState state;
+  Databases& all = state.databases;
+  all.has_batches = header.version >= kVersionWithTypes;
+  if (!header.log_time) return state;
+  all.log_time = std::min(*header.log_time, std::max(options.time_max, kFirstDeadline));
+  state.milliseconds_back = header.log_time->milliseconds - all.log_time->milliseconds;
+  all.to_change(0).remember_deletions(std::max(header.forgotten, options.changed_at));
+  if (!all.has_batches || options.changed_at == LogIndex{}) return state;
+  for (std::size_t database = 1; database < kDatabases; ++database)
+    all.to_change(database).remember_deletions(options.changed_at);
+  return state;
 }
 
 }  // namespace
 
-Result<void> write_snapshot(const TableImage& image, std::optional<UnixTime> log_time,
-                            SnapshotSink& sink) {
-  ByteWriter bytes;
-  bytes.raw(view_of(kMagic));
-  bytes.u32(log_time ? kVersion2 : kVersion1);
-  bytes.u64(image.size());
-  if (log_time) {
-    bytes.u64(static_cast<std::uint64_t>(log_time->milliseconds));
-    bytes.u64(image.deleted().forgotten().value);
+Result<void> write_snapshot(const DatabasesImage& image, SnapshotSink& sink) {
+  std::uint64_t keys = 0;
+  for (const TableImage& table : image.tables)
+    keys += table.size;
+  const std::uint32_t old_version = image.log_time ? kVersionWithTime : 1;
+  ByteWriter header;
+  header.raw(view_of(kMagic)).u32(image.has_batches ? kVersionWithTypes : old_version).u64(keys);
+  if (image.log_time) {
+    header.u64(static_cast<std::uint64_t>(image.log_time->milliseconds));
+    header.u64(image.tables.front().deleted.forgotten().value);
   }
-  std::uint32_t chain = crc32c(bytes.view());
-  PROA_TRY(sink.write(bytes.view()));
-  bytes.clear();
-  for (const DeletedKeys::Key& key : image.deleted().keys()) {
-    if (key.modified == LogIndex{}) continue;
-    bytes.u8(kDeletedKey);
-    bytes.varint(key.modified.value);
-    bytes.u32(key.hash);
+  PROA_TRY(sink.write(header.view()));
+
+  SnapshotBlockWriter to{sink, crc32c(header.view()), image.has_batches};
+  for (const auto& [name, value] : image.settings->changed) {
+    to.bytes().u8(kSettingRecord);
+    to.add(name);
+    to.add(value);
   }
-  const auto write_keys = [&](const Bucket& bucket) -> Result<void> {
-    bucket.prefetch_records();
-    for (const Record::Owner& record : bucket.records()) {
-      bytes.u8(kString);
-      bytes.varint(record->item.modified.value);
-      if (log_time) bytes.varint(static_cast<std::uint64_t>(record->deadline.milliseconds));
-      bytes.varbytes(view_of(record->key().text));
-      bytes.varbytes(record->item.value);
-      if (bytes.size() >= kBlockBytes) PROA_TRY(write_block(bytes, chain, sink));
+  for (std::size_t database = 0; database < image.tables.size(); ++database) {
+    const TableImage& table = image.tables[database];
+    if (table.is_blank()) continue;
+    if (image.has_batches) {
+      to.bytes().u8(kDatabaseRecord).varint(database).varint(table.deleted.forgotten().value);
+      to.add_number(table.swapped_at.value);
     }
-    return {};
-  };
-  for (const auto& shard : image.shards()) {
-    for (const Shard::Slot& slot : shard->slots)
-      PROA_TRY(write_keys(*slot.bucket));
+    write_table(table, image.log_time.has_value(), to);
   }
-  if (bytes.size() > 0) PROA_TRY(write_block(bytes, chain, sink));
-  return write_block(bytes, chain, sink);
+  return to.finish();
 }
 
 Result<StoredState> read_snapshot(ByteSource& source, const ReadingOptions& options) {
-  PROA_TRY(const Header header, read_header(source));
-  StoredState state;
-  if (header.log_time) {
-    state.log_time = std::min(*header.log_time, std::max(options.time_max, kFirstDeadline));
-    state.milliseconds_back = header.log_time->milliseconds - state.log_time->milliseconds;
-    state.table.remember_deletions(std::max(header.forgotten, options.changed_at));
+  PROA_TRY(const SnapshotHeader header, read_snapshot_header(source));
+  StoredState state = state_without_keys(header, options);
+  SnapshotBlockReader from{source, header.checksum};
+  SnapshotLoader loader{from, options.changed_at, state};
+  while (true) {
+    PROA_TRY(const bool has_ended, from.at_end());
+    if (has_ended) break;
+    PROA_TRY(loader.read_record());
+    if (state.databases.bytes() > options.bytes_max) return state;
   }
-  for (std::uint32_t chain = header.checksum;;) {
-    PROA_TRY(const std::vector<std::byte> records, read_block(source, chain));
-    if (records.empty()) break;
-    for (ByteReader from{records}; !from.at_end();)
-      PROA_TRY(read_record(from, options.changed_at, state));
-    if (state.table.bytes() > options.bytes_max) return state;
+  std::uint64_t keys = 0;
+  for (Table& table : state.databases.used()) {
+    keys += table.size();
+    table.end_load();
   }
-  if (state.table.size() != header.keys) {
-    return fail(Errc::corrupt, "the snapshot holds " + std::to_string(state.table.size()) +
-                                   " keys, its header says " + std::to_string(header.keys) +
-                                   "; it is damaged: use an older one");
+  if (keys != header.keys) {
+    return fail(damaged_snapshot("the snapshot holds " + std::to_string(keys) +
+                                 " keys, its header says " + std::to_string(header.keys)));
   }
-  state.table.end_load();
   return state;
 }
 

@@ -9,7 +9,6 @@
 #include "kv/keys/deadlines.hpp"
 #include "kv/keys/deleted_keys.hpp"
 #include "kv/keys/shard.hpp"
-#include "proa/base/fn.hpp"
 
 namespace proa::kv {
 
@@ -19,6 +18,11 @@ struct TableImage {
   std::uint64_t size = 0;
   DeletedKeys deleted = {};
   LogIndex swapped_at = {};
+
+  /// As a table that was never changed.
+  bool is_blank() const {
+    return size == 0 && deleted.keys().empty() && deleted.forgotten() == LogIndex{};
+  }
 };
 
 /// The keys of one database, with their values and deadlines.
@@ -80,6 +84,7 @@ class Table {
   UnixTime next_deadline() const;
   std::uint64_t expiring() const { return due_keys_.size(); }  ///< keys that have a deadline
   const Record& expiring_at(std::uint64_t rank) const;         ///< the earliest first
+  bool has_due(UnixTime time) const { return due_keys_.is_due(time) || due_hashes_.is_due(time); }
   /// The key with the earliest deadline, if that is at or before `time`; otherwise nullptr.
   const Record* due_key(UnixTime time) const {
     return due_keys_.is_due(time) ? &expiring_at(0) : nullptr;
@@ -87,6 +92,7 @@ class Table {
   const Record* due_hash(UnixTime time) const;  ///< the same for the deadlines of fields
   /// Erases due keys, the earliest first, and at most `keys_max`. Returns how many.
   std::size_t erase_due(UnixTime time, std::size_t keys_max);
+  std::uint64_t expired() const { return expired_; }  ///< keys that erase_due has erased
 
   /// Begins to remember deletions. `index` is that of an entry before all later changes.
   void remember_deletions(LogIndex index);
@@ -110,6 +116,7 @@ class Table {
   std::uint64_t size_ = 0;
   std::uint64_t bytes_ = 0;
   std::uint64_t added_bytes_ = 0;  ///< since tidy
+  std::uint64_t expired_ = 0;
   std::vector<Shared<Record>> replaced_ = {};
   LogIndex last_change_ = {};
   LogIndex swapped_at_ = {};

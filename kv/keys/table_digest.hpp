@@ -2,12 +2,12 @@
 
 #include <cstdint>
 
-#include "kv/keys/table.hpp"
+#include "kv/keys/databases.hpp"
 
 namespace proa::kv {
 
-/// Hashes the time of the log, and the keys that have not expired by then, with their values and
-/// deadlines. Servers of different versions compare the result, so it must never change.
-std::uint64_t digest_of(const TableImage& image, UnixTime log_time);
+/// Of the time of the log, the settings, and the keys that have not expired, with their values and
+/// deadlines. Servers of different versions compare it, so it must not change.
+std::uint64_t digest_of(const DatabasesImage& image);
 
 }  // namespace proa::kv

@@ -1,0 +1,213 @@
+#include "kv/batch_runner.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "kv/commands/call.hpp"
+#include "kv/limits.hpp"
+
+namespace proa::kv {
+namespace {
+
+// Expired keys that an entry removes from each database, and as many fields. One with commands
+// removes one more for each. These numbers belong to the level.
+constexpr std::size_t kDuePerBatch = 16;
+constexpr std::size_t kDuePerEmptyBatch = 256;
+// The same for the memory of deleted keys. No reply depends on these.
+constexpr std::size_t kClearedPerBatch = 8;
+constexpr std::size_t kClearedPerEmptyBatch = 1024;
+
+constexpr std::size_t kShortBatchArgumentsMax = 16;
+constexpr std::size_t kStepsPerPrefetch = 32;
+
+/// The replies of a batch may have this much text, or twice the data.
+constexpr std::size_t kReplyTextBytes = std::size_t{256} << 20;
+/// Beyond that, a reply may have this much.
+constexpr std::size_t kShortReplyBytes = 128;
+
+/// The end of the replies at some moment.
+struct RepliesMark {
+  std::size_t replies = 0;
+  std::size_t text = 0;
+  std::size_t inserted = 0;
+
+  static RepliesMark of(const Replies& all) {
+    return {all.all.size(), all.bytes.text.size(), all.bytes.inserted.size()};
+  }
+  void cut(Replies& all) const {
+    all.all.resize(replies);
+    all.bytes.text.resize(text);
+    all.bytes.inserted.resize(inserted);
+  }
+};
+
+std::string reply_too_long(const Command& command, std::size_t bytes_max) {
+  return std::string{command.is_entry() ? "ERR executed, but" : "ERR not executed:"} +
+         " the replies to this and the preceding commands have more than " +
+         std::to_string(bytes_max >> 20) + " MiB; ask for less at a time";
+}
+
+}  // namespace
+
+void BatchRunner::apply(const Batch& batch, LogIndex index, Replies* replies) {
+  clean_up(index, batch.steps.size());
+  const UnixTime now = databases_.now();
+  if (has_watched_changes(batch, now).value_or(true)) {
+    if (replies != nullptr) replies->end = Replies::End::watched_changed;
+    return;
+  }
+  if (replies != nullptr) begin_replies(batch, *replies);
+  const Keyspace::Turn turn{.index = index, .now = now, .origin = batch.origin};
+  for (std::size_t position = 0; position < batch.steps.size(); ++position) {
+    Outcome outcome = run(batch, position, turn, replies);
+    if (replies == nullptr || !outcome.wait || position + 1 < batch.steps.size()) continue;
+    replies->end = Replies::End::waits;
+    replies->wait = std::move(outcome.wait);
+  }
+}
+
+std::optional<Replies> BatchRunner::answer(const Batch& batch, UnixTime now,
+                                           std::size_t reply_bytes) {
+  now = std::max(now, databases_.now());
+  const std::optional<bool> has_changes = has_watched_changes(batch, now);
+  if (!has_changes) return std::nullopt;
+  if (*has_changes) return Replies{.end = Replies::End::watched_changed};
+  Replies replies;
+  begin_replies(batch, replies);
+  RepliesMark complete;  // no transaction is open there
+  for (std::size_t position = 0; position < batch.steps.size(); ++position) {
+    Outcome outcome = run(batch, position, {.now = now}, &replies);
+    if (outcome.needs.log || outcome.needs.later_time) {
+      if (!outcome.needs.log && complete.replies == 0) return std::nullopt;
+      if (outcome.needs.log) replies.end = Replies::End::needs_log;
+      complete.cut(replies);
+      break;
+    }
+    if (batch.steps[position].context.joins_next) continue;
+    const bool is_alone = complete.replies == position;
+    if (outcome.wait && (is_alone || position + 1 == batch.steps.size())) {
+      replies.end = Replies::End::waits;
+      replies.wait = std::move(outcome.wait);
+      break;
+    }
+    complete = RepliesMark::of(replies);
+    if (complete.text >= reply_bytes) break;
+  }
+  return replies;
+}
+
+void BatchRunner::touch(const Batch& batch, UnixTime now) {
+  for (const Batch::Step& step : batch.steps) {
+    keys_.begin({.now = std::max(now, databases_.now()), .database = step.context.database});
+    const Args args = batch.args_of(step);
+    step.command->find_keys(args, key_positions_);
+    for (const std::size_t position : key_positions_)
+      keys_.find(args[position]);
+  }
+}
+
+void BatchRunner::clean_up(LogIndex index, std::size_t commands) {
+  const UnixTime now = databases_.now();
+  std::uint8_t database = 0;
+  for (Table& table : databases_.used()) {
+    table.free_cleared(commands == 0 ? kClearedPerEmptyBatch : kClearedPerBatch);
+    if (table.has_due(now)) {
+      keys_.begin({.index = index, .now = now, .database = database, .may_change = true});
+      keys_.erase_due(commands == 0 ? kDuePerEmptyBatch : kDuePerBatch + commands);
+      keys_.end();
+    }
+    ++database;
+  }
+}
+
+std::optional<bool> BatchRunner::has_watched_changes(const Batch& batch, UnixTime now) {
+  for (const WatchedKey& watched : batch.watched) {
+    keys_.begin({.now = now, .database = watched.database});
+    const bool is_unchanged = keys_.is_unchanged(watched.key, watched.version);
+    if (keys_.end().later_time) return std::nullopt;
+    if (!is_unchanged) return true;
+  }
+  return false;
+}
+
+void BatchRunner::begin_replies(const Batch& batch, Replies& replies) {
+  replies.all.reserve(batch.steps.size());
+  reply_text_max_ = std::max<std::size_t>(kReplyTextBytes, 2 * databases_.bytes());
+  if (clock_) lap_start_ = clock_();
+}
+
+BatchRunner::Outcome BatchRunner::run(const Batch& batch, std::size_t position, Keyspace::Turn turn,
+                                      Replies* replies) {
+  if (position % kStepsPerPrefetch == 0 && batch.arguments.size() > kShortBatchArgumentsMax) {
+    add_keys(batch, position);
+    prefetch();
+  }
+  const Batch::Step& step = batch.steps[position];
+  const Command& command = *step.command;
+  if (replies == nullptr && !command.is_entry()) return {};
+
+  const RepliesMark start = replies == nullptr ? RepliesMark{} : RepliesMark::of(*replies);
+  const std::size_t text_max = std::max(reply_text_max_, start.text + kShortReplyBytes);
+  ReplyWriter reply{step.context.protocol, replies == nullptr ? nullptr : &replies->bytes,
+                    text_max};
+  const bool is_entry = turn.index != LogIndex{};
+  turn.database = step.context.database;
+  turn.may_change = is_entry && command.is_entry();
+  turn.counts_hits = command.has(kReadOnly);
+  turn.reply = &reply;
+  keys_.begin(turn);
+  const std::uint64_t seed =
+      is_entry ? turn.index.value * kCommandsPerBatchMax + position : seeds_.next();
+  Call call{command, batch.args_of(step), keys_, reply, Random{seed}};
+  if (has_long_key(command, call.args)) {
+    reply.error("ERR the key is longer than " + std::to_string(kKeyBytesMax) + " bytes");
+  } else {
+    command.run(call);
+  }
+  Outcome outcome{keys_.end(), std::move(call.waits)};
+  PROA_ASSERT(!is_entry || !outcome.needs.log);  // otherwise the row lacks kWrite
+  if (replies == nullptr) return outcome;
+
+  if (!reply.is_wanted()) {
+    start.cut(*replies);
+    ReplyWriter{step.context.protocol, &replies->bytes}.error(
+        reply_too_long(command, reply_text_max_));
+  }
+  replies->close(lap());
+  return outcome;
+}
+
+bool BatchRunner::has_long_key(const Command& command, Args args) {
+  const auto is_long = [](std::string_view argument) { return argument.size() > kKeyBytesMax; };
+  if (std::ranges::none_of(args, is_long)) return false;
+  command.find_keys(args, key_positions_);
+  return std::ranges::any_of(key_positions_, [&](std::size_t at) { return is_long(args[at]); });
+}
+
+/// The microseconds since the last call.
+std::uint32_t BatchRunner::lap() {
+  if (!clock_) return 0;
+  const Instant start = std::exchange(lap_start_, clock_());
+  const auto taken = std::chrono::round<std::chrono::microseconds>(lap_start_ - start);
+  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(taken.count(), 0, UINT32_MAX));
+}
+
+void BatchRunner::add_to_prefetch(const Batch& batch) {
+  if (batch.arguments.size() <= kShortBatchArgumentsMax) add_keys(batch, 0);
+}
+
+void BatchRunner::add_keys(const Batch& batch, std::size_t first_step) {
+  const std::size_t end = std::min(batch.steps.size(), first_step + kStepsPerPrefetch);
+  for (const Batch::Step& step : std::span{batch.steps}.first(end).subspan(first_step)) {
+    const Table& table = databases_[step.context.database];
+    if (!prefetcher_.takes_keys_of(table)) continue;
+    const Args args = batch.args_of(step);
+    step.command->find_keys(args, key_positions_);
+    for (const std::size_t position : key_positions_)
+      prefetcher_.add(table, args[position]);
+  }
+}
+
+}  // namespace proa::kv

@@ -1,0 +1,25 @@
+#include "kv/keys/databases.hpp"
+
+namespace proa::kv {
+
+// Database 0 begins later to remember deletions, since a snapshot of version 1 has none.
+Databases::Databases() {
+  for (Table& table : std::span{tables_}.subspan(1))
+    table.remember_deletions(LogIndex{});
+}
+
+std::uint64_t Databases::bytes() const {
+  std::uint64_t sum = 0;
+  for (const Table& table : used())
+    sum += table.bytes();
+  return sum;
+}
+
+DatabasesImage Databases::image() const {
+  DatabasesImage image{static_cast<const StoreFacts&>(*this)};
+  for (const Table& table : used())
+    image.tables.push_back(table.image());
+  return image;
+}
+
+}  // namespace proa::kv

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "kv/keys/table.hpp"
+#include "kv/limits.hpp"
+#include "kv/settings.hpp"
+#include "kv/unix_time.hpp"
+
+namespace proa::kv {
+
+/// The replicated state beside the keys.
+struct StoreFacts {
+  std::optional<UnixTime> log_time = {};  ///< absent before the first entry of version 2 or more
+  bool has_batches = false;               ///< an entry of version 3 was applied
+  std::shared_ptr<const Settings> settings = std::make_shared<const Settings>();
+};
+
+/// The replicated state at one moment. Threads: as TableImage.
+struct DatabasesImage : StoreFacts {
+  std::vector<TableImage> tables = {};  ///< later ones were never changed
+};
+
+/// All replicated state. Threads: one at a time.
+class Databases : public StoreFacts {
+ public:
+  Databases();
+
+  UnixTime now() const { return log_time.value_or(UnixTime{}); }
+  const Table& operator[](std::size_t database) const { return tables_[database]; }
+  Table& to_change(std::size_t database) {
+    used_ = std::max(used_, database + 1);
+    return tables_[database];
+  }
+  /// Later ones were never changed.
+  std::span<Table> used() { return std::span{tables_}.first(used_); }
+  std::span<const Table> used() const { return std::span{tables_}.first(used_); }
+
+  std::uint64_t bytes() const;
+  DatabasesImage image() const;
+
+ private:
+  std::array<Table, kDatabases> tables_ = {};
+  std::size_t used_ = 1;
+};
+
+}  // namespace proa::kv
