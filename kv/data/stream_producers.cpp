@@ -79,6 +79,21 @@ std::uint64_t StreamProducers::messages(UnixTime now) const {
   return items_.size() - items_.lower_bound(*oldest).rank();
 }
 
+void StreamProducers::for_each(Fn<void(Message, StreamId)> visit) const {
+  const StreamItem order = message_key(MessageOrder::producer);
+  for (Tree::Cursor at = items_.lower_bound(*order); is_at_prefix(at, *order); at.next()) {
+    StreamItemReader reader = message_reader(*at);
+    const std::string producer = reader.name();
+    const StreamId id = reader.id();
+    visit({producer, reader.name()}, id);
+  }
+}
+
+void StreamProducers::set_counts(std::uint64_t added, std::uint64_t duplicates) {
+  added_ = added;
+  duplicates_ = duplicates;
+}
+
 void StreamProducers::discard(Garbage& garbage) && { garbage.add(std::move(items_)); }
 
 void StreamProducers::save(PieceSink& sink) const {

@@ -8,6 +8,7 @@
 #include "kv/data/tree.hpp"
 #include "kv/data/type.hpp"
 #include "kv/unix_time.hpp"
+#include "proa/base/fn.hpp"
 
 namespace proa::kv {
 
@@ -39,6 +40,9 @@ class StreamProducers {
   std::uint64_t messages(UnixTime now) const;
   std::uint64_t added() const { return added_; }
   std::uint64_t duplicates() const { return duplicates_; }
+  // For DUMP and RESTORE.
+  void for_each(Fn<void(Message, StreamId)> visit) const;  ///< by producer, and then by id
+  void set_counts(std::uint64_t added, std::uint64_t duplicates);
 
   std::uint64_t bytes() const { return items_.bytes(); }
   void discard(Garbage& garbage) &&;

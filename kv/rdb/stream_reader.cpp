@@ -108,7 +108,7 @@ class StreamReader {
     PROA_TRY(repeat([&] { return StreamNodeReader(from_, stream_).read(); }));
     PROA_TRY(history());
     PROA_TRY(repeat([&] { return group(); }));
-    if (encoding_ >= Encoding::stream_with_producers) PROA_TRY(skip_producers());
+    if (encoding_ >= Encoding::stream_with_producers) PROA_TRY(producers());
     return std::move(stream_);
   }
 
@@ -216,22 +216,33 @@ class StreamReader {
     return {};
   }
 
-  /// Two settings, the producers with the ids of their messages, and two counters.
-  Result<void> skip_producers() {
-    const auto message = [&]() -> Result<StreamId> {
-      PROA_TRY(from_.string());
-      return id();
-    };
-    const auto producer = [&]() -> Result<std::uint64_t> {
-      PROA_TRY(from_.string());
-      return repeat(message);
-    };
-    PROA_TRY(from_.length());
-    PROA_TRY(from_.length());
-    PROA_TRY(repeat(producer));
-    PROA_TRY(from_.length());
-    PROA_TRY(from_.length());
+  Result<void> producers() {
+    using Limits = StreamProducers::Limits;
+    PROA_TRY(const std::uint64_t seconds, from_.length());
+    PROA_TRY(const std::uint64_t messages, from_.length());
+    if (seconds - 1 >= Limits::kSecondsMax || messages - 1 >= Limits::kMessagesMax)
+      return damaged("the limits for producers are invalid");
+    Garbage none;
+    stream_.producers.set_limits(
+        {static_cast<std::uint32_t>(seconds), static_cast<std::uint32_t>(messages)}, none);
+    PROA_TRY(repeat([&] { return producer(); }));
+    PROA_TRY(const std::uint64_t added, from_.length());
+    PROA_TRY(const std::uint64_t duplicates, from_.length());
+    stream_.producers.set_counts(added, duplicates);
     return {};
+  }
+
+  Result<std::uint64_t> producer() {
+    PROA_TRY(const std::string producer_name, from_.string());
+    return repeat([&]() -> Result<void> {
+      PROA_TRY(const std::string name, from_.string());
+      PROA_TRY(const StreamId entry, id());
+      PROA_TRY(from_.spend(producer_name.size()));
+      if (stream_.producers.find({producer_name, name}, {}))
+        return damaged("a message comes twice");
+      stream_.producers.add({producer_name, name}, entry, {});
+      return {};
+    });
   }
 
   Reader& from_;

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -91,7 +92,7 @@ class StreamWriter {
       group(each);
       return true;
     });
-    if (encoding_ >= Encoding::stream_with_producers) no_producers();
+    if (encoding_ >= Encoding::stream_with_producers) producers();
   }
 
  private:
@@ -153,10 +154,26 @@ class StreamWriter {
     });
   }
 
-  /// Redis's default seconds and messages to remember, no producer, and two counters.
-  void no_producers() {
-    for (const std::uint64_t number : {100U, 100U, 0U, 0U, 0U})
-      into_.length(number);
+  void producers() {
+    const StreamProducers& all = stream_.producers;
+    std::map<std::string, std::uint64_t, std::less<>> counts;
+    all.for_each([&](StreamProducers::Message message, StreamId /*entry*/) {
+      ++counts[std::string(message.producer)];
+    });
+    into_.length(all.limits().seconds);
+    into_.length(all.limits().messages);
+    into_.length(counts.size());
+    all.for_each([&](StreamProducers::Message message, StreamId entry) {
+      if (const auto count = counts.find(message.producer); count != counts.end()) {
+        into_.string(message.producer);
+        into_.length(count->second);
+        counts.erase(count);
+      }
+      into_.string(message.name);
+      id(entry);
+    });
+    into_.length(all.added());
+    into_.length(all.duplicates());
   }
 
   Writer& into_;
@@ -170,6 +187,8 @@ Encoding encoding_of_stream(const Stream& stream) {
   const bool has_history =
       stream.history.max_deleted_id != StreamId{} || stream.history.entries_added != stream.size();
   Encoding oldest = has_history ? Encoding::stream_with_history : Encoding::stream;
+  if (stream.producers.limits() != StreamProducers::Limits{} || stream.producers.messages({}) > 0)
+    oldest = Encoding::stream_with_producers;
   stream.groups.for_each([&](const StreamGroup& group) {
     oldest = std::max(oldest, Encoding::stream_with_history);
     stream.groups.for_each_consumer(group, [&](const StreamConsumer& consumer) {

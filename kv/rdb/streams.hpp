@@ -19,7 +19,7 @@ namespace proa::kv::rdb {
 inline constexpr std::int64_t kDeletedEntry = 1;
 inline constexpr std::int64_t kSameNames = 2;
 
-/// Drops what XADD knows of idempotent producers. Errors: as Reader.
+/// Errors: as Reader.
 Result<Stream> read_stream(Reader& from, Encoding encoding);
 
 Encoding encoding_of_stream(const Stream& stream);  ///< the oldest one that expresses it
