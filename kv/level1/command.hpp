@@ -85,7 +85,7 @@ struct Step {
   unsigned flags = 0;
   std::vector<std::string_view> keys = {};
   std::vector<std::string_view> values = {};
-  std::array<std::int64_t, 2> numbers = {};  ///< of a write: milliseconds, increment or offset
+  std::array<std::int64_t, 2> numbers = {};   ///< of a write: milliseconds, increment or offset
   std::optional<std::string_view> text = {};  ///< the compared value, or the pattern
 
   bool has(unsigned any) const { return (flags & any) != 0; }
@@ -103,7 +103,7 @@ struct Watched {
 ///                  with its version in 8 bytes; the number of steps; each step
 ///     step         its kind in one byte, and the fields that layout_of() in command.cpp names
 struct Command {
-  bool is_transaction = false;  ///< otherwise it has one step, a write
+  bool is_transaction = false;        ///< otherwise it has one step, a write
   std::vector<Watched> watched = {};  ///< if one has changed, no step runs and the reply is Nil
   std::vector<Step> steps = {};
 };
@@ -116,8 +116,6 @@ inline bool is_entry(ByteView bytes) {
 SharedBytes encode_command(const Command& command);
 /// Errors: unsupported_protocol, an unknown version or kind; corrupt.
 Result<Command> decode_command(ByteView bytes);
-/// A query as a follower of level 1 sends it. Errors: the same.
-Result<Step> decode_query(ByteView bytes);
 
 /// An estimate of the memory that the command adds; 0 if it only reads or frees.
 std::uint64_t memory_need(const Command& command);

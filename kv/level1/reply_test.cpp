@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "kv/level1/command.hpp"
 #include "kv/rdb/dump.hpp"
-#include "kv/level1/limits.hpp"
 
 namespace proa::kv::level1 {
 namespace {
@@ -36,7 +36,7 @@ TEST(ReplyEncoding, RefusesMalformedReplies) {
 }
 
 TEST(ReplyEncoding, DecodesTheDumpOfTheLargestValue) {
-  const Reply dump = dump_of(view_of(std::string(kValueBytesMax, 'x')));
+  const Reply dump = dump_of(SharedBytes::take(std::string(kValueBytesMax, 'x')), {});
   const auto decoded = decode_reply(encode_reply(dump));
   ASSERT_TRUE(decoded) << decoded.error().detail;
   EXPECT_TRUE(*decoded == dump);

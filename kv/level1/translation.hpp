@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -9,11 +10,12 @@
 namespace proa::kv::level1 {
 
 /// A batch as an entry that servers of level 1 can apply. The upgraded servers of a cluster need it
-/// until the last member is upgraded. A command that level 1 lacks gets an error.
+/// until the last member is upgraded. A command that level 1 lacks gets an error, and so
+/// do the others of its transaction.
 class Translation {
  public:
-  /// The result does not point into `batch`. Errors: those of Batch::decode.
-  static Result<Translation> of(ByteView batch);
+  /// The result does not point into the batch. Errors: those of Batch::decode.
+  static Result<Translation> of(ByteView encoded);
 
   const SharedBytes& entry() const { return entry_; }
   kv::Replies replies(const Reply& response) const;
@@ -21,7 +23,8 @@ class Translation {
  private:
   struct Asked {
     Protocol protocol = Protocol::resp2;
-    std::string error = {};  ///< empty: the entry has a step for the command
+    std::string error = {};        ///< empty: the entry has steps for the command
+    std::size_t watched_keys = 0;  ///< of WATCH, whose reply is an array of those to its steps
   };
 
   SharedBytes entry_ = {};
