@@ -55,6 +55,10 @@ std::optional<RestoreOptions> parse_restore_options(const Call& call) {
   return options;
 }
 
+std::uint64_t restored_string_bytes(Args args) {
+  return args.size() > 3 ? expanded_bytes_of_dump(args[3]) : 0;
+}
+
 void restore_key(Call& call) {
   const std::string_view key = call.args[1];
   const UnixTime now = call.keys.now();
@@ -102,6 +106,7 @@ constexpr auto kDumpCommands = std::to_array<Command>({
      .syntax = "key:key ttl:integer serialized-value replace=REPLACE? absttl=ABSTTL? "
                "seconds:integer=IDLETIME? frequency:integer=FREQ?",
      .summary = "Sets a key to a value that DUMP has returned.",
+     .extends_to = restored_string_bytes,
      .run = restore_key},
 });
 

@@ -65,4 +65,12 @@ Result<Value> value_of_dump(std::string_view dump) {
   return value;
 }
 
+std::uint64_t expanded_bytes_of_dump(std::string_view dump) {
+  rdb::MemorySource source(dump);
+  rdb::Reader from(source, 0);
+  const bool is_compressed = from.big(1).value_or(1) == std::to_underlying(rdb::Encoding::string) &&
+                             from.big(1).value_or(0) == rdb::kCompressed;
+  return is_compressed && from.length() ? from.length().value_or(0) : 0;
+}
+
 }  // namespace proa::kv

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 #include "kv/data/value.hpp"
@@ -16,5 +17,7 @@ namespace proa::kv {
 SharedBytes dump_of(const Value& value, UnixTime now);
 /// The detail of an error is the reply of Redis. Errors: corrupt, unsupported_protocol.
 Result<Value> value_of_dump(std::string_view dump);
+/// The length that the dump of a compressed string announces, and otherwise 0. Checks nothing else.
+std::uint64_t expanded_bytes_of_dump(std::string_view dump);
 
 }  // namespace proa::kv

@@ -157,6 +157,12 @@ TEST(Dump, ExpandsCopiesOfEveryLengthAlsoIfTheyOverlap) {
   }
 }
 
+TEST(Dump, OfACompressedStringAnnouncesItsLength) {
+  EXPECT_EQ(expanded_bytes_of_dump(rdb::kSamples.front().dump()), 10U);
+  EXPECT_EQ(expanded_bytes_of_dump(dump_of_text("text")), 0U);
+  EXPECT_EQ(expanded_bytes_of_dump(rdb::bytes_of_hex("00 c3 05")), 0U);
+}
+
 TEST(Dump, WithWrongCompressedBytesIsRefused) {
   const std::string whole = "\x01xy\x20\x01\xE0\x01\x04";
   ASSERT_EQ(expanded(whole, 15), "xyxyxxyxyxxyxyx");

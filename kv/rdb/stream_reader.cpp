@@ -240,7 +240,7 @@ class StreamReader {
       PROA_TRY(from_.spend(producer_name.size()));
       if (stream_.producers.find({producer_name, name}, {}))
         return damaged("a message comes twice");
-      stream_.producers.add({producer_name, name}, entry, {});
+      stream_.producers.add({producer_name, name}, entry);
       return {};
     });
   }
