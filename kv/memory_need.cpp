@@ -1,6 +1,10 @@
 #include "kv/memory_need.hpp"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include "kv/limits.hpp"
 #include "kv/store.hpp"
@@ -8,88 +12,110 @@
 namespace proa::kv {
 namespace {
 
-constexpr std::size_t kKeyWithDeadlineBytes = 200;  ///< beside its name and value
-constexpr std::size_t kSumBytesMax = 5120;          ///< `1e4932` is stored with all its digits
-constexpr std::size_t kFreeNameBytes = 64;          ///< by which RENAME may always lengthen a name
+constexpr std::uint64_t kBytesPerKey = 96;  ///< with a deadline, beside its name and value
+constexpr std::uint64_t kBytesPerArgument = 32;
 
-struct NeedCounter {
-  const Store* store = nullptr;
-  std::size_t open_value_bytes = 0;
-  MemoryNeed need = {};
-  bool asks_store = false;
+/// Follows the sizes of keys through one batch.
+class NeedCounter {
+ public:
+  /// `reader`: nullptr if the store is busy.
+  NeedCounter(const Batch& batch, const Store::Reader* reader, std::uint64_t stored_bytes,
+              std::uint64_t open_value_bytes)
+      : batch_(batch),
+        reader_(reader),
+        stored_bytes_(stored_bytes),
+        open_value_bytes_(open_value_bytes) {}
 
-  void operator()(const SetCommand& set) { stores(set.key, set.value.size()); }
-  void operator()(const AppendCommand& append) { stores(append.key, append.value.size()); }
-  void operator()(const RestoreCommand& restore) { stores(restore.key, restore.value.size()); }
-  void operator()(const AddCommand& add) { stores(add.key, 0); }
-  void operator()(const AddDecimalCommand& add) { stores(add.key, kSumBytesMax); }
-  void operator()(const SetManyCommand& set) {
-    for (const auto& [key, value] : set.pairs)
-      stores(key, value.size());
+  /// Adds to `need`, which has the arguments already.
+  void count(MemoryNeed& need) {
+    for (const Batch::Step& step : batch_.steps) {
+      const Command& command = *step.command;
+      if (command.extends_to != nullptr) extend(step, need);
+      if (command.has(kCopies)) copy(step, need);
+      if (command.has(kWrite) && !command.has(kDenyOom)) forget(step);
+    }
   }
-  void operator()(const SetRangeCommand& range) {
-    const bool fails = range.offset > kValueBytesMax - range.value.size();
-    const std::size_t end = fails ? 0 : range.offset + range.value.size();
-    stores(range.key, end - std::min(end, bytes_of(range.key).value_or(0)));
+
+ private:
+  using Name = std::pair<std::uint8_t, std::string_view>;
+
+  std::vector<Name> keys_of(const Batch::Step& step) {
+    step.command->find_keys(batch_.args_of(step), positions_);
+    std::vector<Name> keys;
+    keys.reserve(positions_.size());
+    for (const std::size_t position : positions_)
+      keys.emplace_back(step.context.database, batch_.args_of(step)[position]);
+    return keys;
+  }
+  std::uint64_t stored(const Name& key) const {
+    return reader_ == nullptr ? 0 : reader_->bytes_of(key.first, key.second);
+  }
+
+  void extend(const Batch::Step& step, MemoryNeed& need) {
+    const std::vector<Name> keys = keys_of(step);
+    const std::uint64_t end = step.command->extends_to(batch_.args_of(step));
+    if (keys.empty() || end > kStringBytesMax) return;
+    const auto [known, is_new] = lengths_.try_emplace(keys.front(), 0);
+    if (is_new && !has_moved_all_) known->second = stored(keys.front());
+    (reader_ == nullptr ? need.guessed_bytes : need.bytes) += end - std::min(end, known->second);
+    known->second = std::max(known->second, end);
     need.value_bytes = std::max(need.value_bytes, end);
   }
-  /// The source may be a value that an open command makes. A guess counts for no later command.
-  void operator()(const CopyCommand& copy) {
-    const std::optional<std::size_t> known = bytes_of(copy.from);
-    const std::size_t any =
-        store == nullptr ? 0 : std::min<std::uint64_t>(store->bytes(), kValueBytesMax);
-    const std::size_t bytes = std::max({known.value_or(any), open_value_bytes, need.value_bytes});
-    stores(copy.to, known.value_or(0));
-    need.bytes += bytes - known.value_or(0);
-  }
-  /// The value counts, because a SETRANGE that still sees it under the old name counts nothing.
-  void operator()(const RenameCommand& rename) {
-    count(rename.to, bytes_of(rename.from).value_or(0));
-    (rename.to.size() > rename.from.size() + kFreeNameBytes ? need.stores : need.does_other) = true;
-  }
-  void operator()(const TransactionCommand& transaction) {
-    for (const Step& step : transaction.steps)
-      std::visit(*this, step);
-  }
-  void operator()(const DeleteCommand&) { need.does_other = true; }
-  void operator()(const FlushCommand&) { need.does_other = true; }
-  void operator()(const ExpireCommand&) { need.does_other = true; }
-  void operator()(const SetDeadlineCommand&) { need.does_other = true; }
-  void operator()(const QueryStep&) { need.does_other = true; }
 
-  void stores(ByteView key, std::size_t value_bytes) {
-    count(key, value_bytes);
-    need.stores = true;
+  /// A source may be a value that an open command makes. A guess counts for no later command.
+  void copy(const Batch::Step& step, MemoryNeed& need) {
+    std::uint64_t known = 0;
+    for (const Name& key : keys_of(step))
+      known += stored(key);
+    const std::uint64_t sure = std::max(known, need.value_bytes);
+    const std::uint64_t possible = reader_ == nullptr ? stored_bytes_ : 0;
+    need.bytes += sure;
+    need.guessed_bytes += std::max({sure, possible, open_value_bytes_}) - sure;
+    need.value_bytes = sure;
   }
-  void count(ByteView key, std::size_t value_bytes) {
-    need.bytes += kKeyWithDeadlineBytes + key.size() + value_bytes;
-    need.value_bytes = std::max(need.value_bytes, value_bytes);
+
+  /// The value may live on under another name, so its length saves nothing any more.
+  void forget(const Batch::Step& step) {
+    const std::vector<Name> keys = keys_of(step);
+    if (keys.empty()) {
+      has_moved_all_ = true;
+      lengths_.clear();
+    }
+    for (const Name& key : keys)
+      lengths_[key] = 0;
   }
-  std::optional<std::size_t> bytes_of(ByteView key) {
-    asks_store = true;
-    return store == nullptr ? std::nullopt : store->try_value_bytes(key);
-  }
+
+  const Batch& batch_;
+  const Store::Reader* reader_;
+  std::uint64_t stored_bytes_;
+  std::uint64_t open_value_bytes_;
+  std::map<Name, std::uint64_t> lengths_ = {};
+  std::vector<std::size_t> positions_ = {};
+  bool has_moved_all_ = false;
 };
 
 }  // namespace
 
-MemoryNeed memory_need(const Command& command, const Store& store, std::size_t open_value_bytes) {
-  NeedCounter counter{.store = &store, .open_value_bytes = open_value_bytes};
-  std::visit(counter, command);
-  return counter.need;
-}
-
-std::optional<MemoryNeed> plain_memory_need(const Command& command) {
-  NeedCounter counter;
-  std::visit(counter, command);
-  return counter.asks_store ? std::nullopt : std::optional{counter.need};
-}
-
-void MemoryNeed::operator+=(const MemoryNeed& more) {
-  bytes += more.bytes;
-  value_bytes = std::max(value_bytes, more.value_bytes);
-  stores = stores || more.stores;
-  does_other = does_other || more.does_other;
+MemoryNeed memory_need(const Batch& batch, const Store& store, std::uint64_t open_value_bytes) {
+  MemoryNeed need;
+  for (const Batch::Step& step : batch.steps) {
+    const Command& command = *step.command;
+    if (!command.has(kDenyOom)) continue;
+    std::uint64_t bytes = kBytesPerKey;
+    for (const std::string_view argument : batch.args_of(step).subspan(1))
+      bytes += kBytesPerArgument + argument.size();
+    need.bytes += bytes;
+    need.value_bytes = std::max(need.value_bytes, bytes);
+    need.stores = true;
+    if (command.has(kCopies) || command.extends_to != nullptr) need.depends_on_store = true;
+  }
+  if (!need.depends_on_store) return need;
+  const std::uint64_t stored_bytes = store.bytes();
+  const auto count = [&](const Store::Reader* reader) {
+    NeedCounter{batch, reader, stored_bytes, open_value_bytes}.count(need);
+  };
+  if (!store.try_read([&](const Store::Reader& reader) { count(&reader); })) count(nullptr);
+  return need;
 }
 
 }  // namespace proa::kv

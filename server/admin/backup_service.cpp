@@ -309,7 +309,7 @@ void BackupService::add_to_upload(const SharedBytes& body, CallRespond respond) 
 /// Checks the state by a restore into a store of its own, and writes it again with all keys changed
 /// at the index of `meta`. Blocking.
 Result<void> BackupService::Upload::prepare(WallTime now) {
-  kv::Store store{{}, bytes_max};
+  kv::Store store{{.capacity = bytes_max}};
   PiecesSource source{std::move(pieces)};
   const Result<std::int64_t> read =
       store.restore_at(source, resets_time ? kv::unix_time(now) : kv::kClockMax, meta.last.index);
@@ -321,6 +321,7 @@ Result<void> BackupService::Upload::prepare(WallTime now) {
   PROA_TRY(moved->write_to(sink));
   pieces = std::move(sink.pieces);
   meta.size = sink.bytes;
+  meta.configuration.configuration.level = store.figures().level;
   return {};
 }
 

@@ -22,6 +22,20 @@ constexpr MetricInfo kDataLost{.name = "proa.data_lost",
 
 void on_loop(Runtime& runtime, Fn<void()> task) { runtime.run_on_loop(task); }
 
+std::shared_ptr<kv::Store> make_store(const std::shared_ptr<Runtime>& runtime,
+                                      std::uint64_t capacity,
+                                      const std::shared_ptr<Fn<void(Error)>>& failed) {
+  auto stopped = [weak = std::weak_ptr{runtime}, failed](Error why) {
+    if (const auto alive = weak.lock())
+      alive->loop().post([failed, why = std::move(why)] { (*failed)(why); });
+  };
+  // The runtime outlives the node and the replica, which alone run commands.
+  return std::make_shared<kv::Store>(kv::Store::Options{
+      .stopped = std::move(stopped), .capacity = capacity, .clock = [clock = runtime.get()] {
+        return clock->now();
+      }});
+}
+
 }  // namespace
 
 ServerProcess::ServerProcess(const Settings& settings, std::shared_ptr<Logger> logger)
@@ -149,7 +163,7 @@ Result<Config> ServerProcess::raft_config() const {
   config.apply_entries_max = 16384;
   config.shutdown_snapshot_wait = settings_.stop_limit / 4;  // the clients get half
   config.apply_before_sync = true;
-  config.level = kLevel;
+  config.level = kv::kLevel;
   config.logger = logger_;
   if (http_ != nullptr) config.metrics = http_->metrics();
   PROA_TRY(validate(config));
@@ -203,12 +217,7 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   disk_bytes_ = storage.logs->disk_bytes();
   failed_ = std::make_shared<Fn<void(Error)>>(std::move(failed));
   const MemoryLimits limits = memory_limits(settings_.memory_limit);
-  store_ = std::make_shared<kv::Store>(
-      [weak = std::weak_ptr{runtime_}, on_failure = failed_](Error why) {
-        if (const auto runtime = weak.lock())
-          runtime->loop().post([on_failure, why = std::move(why)] { (*on_failure)(why); });
-      },
-      limits.capacity);
+  store_ = make_store(runtime_, limits.capacity, failed_);
   const auto memory = std::make_shared<MemoryBudget>(store_, limits);
   forward_writes(config, memory);
   const std::shared_ptr<CallPort> calls = calls_->port();
@@ -276,10 +285,11 @@ void ServerProcess::follow_data() {
   if (http_ != nullptr) http_->metrics()->set_gauge(kDataLost, data_->is_lost() ? 1 : 0, {});
   const ReloadableConfig before = raft_->reloadable_config();
   ReloadableConfig config = before;
-  const kv::Store::AppliedCounts applied =
-      since_snapshot_.count(raft_->status().snapshot.index, store_->applied_counts());
+  const kv::Store::Figures figures = store_->figures();
+  const AppliedCounts applied = since_snapshot_.count(
+      raft_->status().snapshot.index, {.entries = figures.entries, .commands = figures.commands});
   set_snapshot_thresholds(config, settings_,
-                          {.data = store_->bytes(), .disk = disk_bytes_, .applied = applied});
+                          {.data = figures.bytes, .disk = disk_bytes_, .applied = applied});
   // It fails if Raft stops or is busy. The next check tries again.
   if (config != before) (void)raft_->reload(config);
   compare_clock();
@@ -288,7 +298,7 @@ void ServerProcess::follow_data() {
 
 /// The time of the log never goes back, so it stays ahead after most clocks were.
 void ServerProcess::compare_clock() {
-  const std::chrono::milliseconds behind{store_->log_time().milliseconds -
+  const std::chrono::milliseconds behind{store_->figures().log_time.milliseconds -
                                          kv::unix_time(runtime_->wall_clock()).milliseconds};
   if (is_clock_behind_ ? behind > kClockBehindMax / 2 : behind <= kClockBehindMax) return;
   is_clock_behind_ = !is_clock_behind_;

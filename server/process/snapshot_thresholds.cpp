@@ -18,7 +18,7 @@ std::uint64_t log_bytes_for(StoredSizes sizes) {
 }
 
 /// Raft counts entries, but the time to apply a log follows its commands.
-std::uint64_t entries_for(std::uint64_t commands, kv::Store::AppliedCounts applied) {
+std::uint64_t entries_for(std::uint64_t commands, AppliedCounts applied) {
   if (applied.commands <= applied.entries) return commands;
   const double share = static_cast<double>(applied.entries) / static_cast<double>(applied.commands);
   return static_cast<std::uint64_t>(static_cast<double>(commands) * share);

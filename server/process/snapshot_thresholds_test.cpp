@@ -34,7 +34,7 @@ TEST(SnapshotThresholds, CountEachCommandOfAnEntry) {
 }
 
 TEST(SnapshotThresholds, CountFromTheNewestStoredSnapshot) {
-  using Counts = kv::Store::AppliedCounts;
+  using Counts = AppliedCounts;
   AppliedSinceSnapshot applied;
   EXPECT_EQ(applied.count(LogIndex{}, {10, 160}), (Counts{10, 160}));
   EXPECT_EQ(applied.count(LogIndex{10}, {10, 160}), Counts{});

@@ -1,8 +1,9 @@
 #include "server/process/startup_replica.hpp"
 
+#include <algorithm>
 #include <utility>
 
-#include "server/replica/fail_all.hpp"
+#include "server/replica/request_errors.hpp"
 
 namespace proa::server {
 
@@ -13,51 +14,45 @@ StartupReplica::StartupReplica(std::shared_ptr<Runtime> runtime, ServerId self,
       reason_(std::move(reason)),
       limits_(limits) {}
 
-void StartupReplica::write(std::vector<Write> batch) {
-  Waiting waiting{.writes = std::move(batch)};
-  for (const Write& one : waiting.writes)
-    waiting.bytes += one.command.size();
-  wait(std::move(waiting));
+void StartupReplica::write(Write write) {
+  const std::size_t bytes = write.batch.size();
+  wait({.request = std::move(write), .bytes = bytes});
 }
 
-void StartupReplica::read(std::vector<Read> batch) {
-  Waiting waiting{.reads = std::move(batch)};
-  for (const Read& one : waiting.reads) {
-    for (const SharedBytes& key : one.query.keys)
-      waiting.bytes += key.size();
-  }
-  wait(std::move(waiting));
+void StartupReplica::read(Read read) {
+  const std::size_t bytes = read.batch.size();
+  wait({.request = std::move(read), .bytes = bytes});
 }
 
-/// The writes of a batch are those of one client. Its place stays, since a timer may wait for it.
 void StartupReplica::withdraw(std::uint64_t client) {
-  for (Waiting& batch : waiting_) {
-    if (batch.writes.empty() || batch.writes.front().client != client) continue;
-    requests_ -= batch.requests();
-    bytes_ -= batch.bytes;
-    refuse(std::exchange(batch, {.deadline = batch.deadline}), Errc::not_leader, reason_());
-  }
+  const auto found = std::ranges::find_if(waiting_, [client](const Waiting& one) {
+    const auto* const write = std::get_if<Write>(&one.request);
+    return write != nullptr && write->client == client;
+  });
+  if (found == waiting_.end()) return;
+  bytes_ -= found->bytes;
+  refuse(std::move(*found), Errc::not_leader, reason_());
+  waiting_.erase(found);
 }
 
-void StartupReplica::wait(Waiting batch) {
-  if (requests_ + batch.requests() > limits_.requests_max ||
-      bytes_ + batch.bytes > limits_.bytes_max) {
-    return refuse(std::move(batch), Errc::busy, "too many requests wait: " + reason_());
-  }
-  requests_ += batch.requests();
-  bytes_ += batch.bytes;
-  batch.deadline = runtime_->now() + limits_.wait;
-  waiting_.push_back(std::move(batch));
-  if (waiting_.size() == 1) arm_timer();
+void StartupReplica::wait(Waiting one) {
+  if (waiting_.size() >= limits_.requests_max || bytes_ + one.bytes > limits_.bytes_max)
+    return refuse(std::move(one), Errc::busy, "too many requests wait: " + reason_());
+  bytes_ += one.bytes;
+  one.deadline = runtime_->now() + limits_.wait;
+  waiting_.push_back(std::move(one));
+  if (!has_timer_) arm_timer();
 }
 
 void StartupReplica::arm_timer() {
+  has_timer_ = true;
   runtime_->start_timer(waiting_.front().deadline, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->refuse_overdue();
   });
 }
 
 void StartupReplica::refuse_overdue() {
+  has_timer_ = false;
   while (!waiting_.empty() && waiting_.front().deadline <= runtime_->now())
     refuse(take_first(), Errc::not_leader, reason_());
   if (!waiting_.empty()) arm_timer();
@@ -66,24 +61,22 @@ void StartupReplica::refuse_overdue() {
 StartupReplica::Waiting StartupReplica::take_first() {
   Waiting first = std::move(waiting_.front());
   waiting_.pop_front();
-  requests_ -= first.requests();
   bytes_ -= first.bytes;
   return first;
 }
 
-void StartupReplica::refuse(Waiting batch, Errc code, std::string why) {
-  runtime_->loop().post(
-      [batch = std::move(batch), error = refusal(code, std::move(why))]() mutable {
-        fail_all(batch.writes, error);
-        fail_all(batch.reads, error);
-      });
+void StartupReplica::refuse(Waiting one, Errc code, std::string why) {
+  ReplyDone done = std::visit([](auto& request) { return std::move(request.done); }, one.request);
+  complete_later(*runtime_, std::move(done), refused(code, std::move(why)));
 }
 
 void StartupReplica::hand_over(Replica& next) {
+  if (listener_) next.set_listener(std::exchange(listener_, {}));
+  next.set_interest(interest_);
   while (!waiting_.empty()) {
     Waiting first = take_first();
-    if (!first.writes.empty()) next.write(std::move(first.writes));
-    if (!first.reads.empty()) next.read(std::move(first.reads));
+    if (auto* const write = std::get_if<Write>(&first.request)) next.write(std::move(*write));
+    if (auto* const read = std::get_if<Read>(&first.request)) next.read(std::move(*read));
   }
 }
 

@@ -5,7 +5,8 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
+#include <utility>
+#include <variant>
 
 #include "proa/port/runtime.hpp"
 #include "server/replica/replica.hpp"
@@ -21,24 +22,26 @@ class StartupReplica final : public Replica, public std::enable_shared_from_this
   StartupReplica(std::shared_ptr<Runtime> runtime, ServerId self,
                  std::function<std::string()> reason, WaitingLimits limits = {});
 
-  void write(std::vector<Write> batch) override;
-  void read(std::vector<Read> batch) override;
+  void write(Write write) override;
+  void read(Read read) override;
+  void set_listener(Fn<void(const kv::Events&)> listener) override {
+    listener_ = std::move(listener);
+  }
+  void set_interest(kv::Interest interest) override { interest_ = interest; }
+  std::shared_ptr<const kv::Settings> settings() const override { return settings_; }
   void withdraw(std::uint64_t client) override;
   Error cause_of_delay() const override { return refusal(Errc::not_leader, reason_()); }
   ReplicaStatus status() const override { return {.self = self_}; }
   void hand_over(Replica& next) override;
 
  private:
-  /// One call of write or read.
   struct Waiting {
-    std::vector<Write> writes = {};
-    std::vector<Read> reads = {};
+    std::variant<Write, Read> request = {};
     std::size_t bytes = 0;
     Instant deadline = {};
-    std::size_t requests() const { return writes.size() + reads.size(); }
   };
-  void wait(Waiting batch);
-  void refuse(Waiting batch, Errc code, std::string why);
+  void wait(Waiting one);
+  void refuse(Waiting one, Errc code, std::string why);
   void refuse_overdue();
   Waiting take_first();
   void arm_timer();
@@ -48,8 +51,11 @@ class StartupReplica final : public Replica, public std::enable_shared_from_this
   std::function<std::string()> reason_;
   WaitingLimits limits_;
   std::deque<Waiting> waiting_ = {};  ///< in the order of the calls
-  std::size_t requests_ = 0;          ///< in waiting_
   std::size_t bytes_ = 0;             ///< in waiting_
+  bool has_timer_ = false;
+  Fn<void(const kv::Events&)> listener_ = {};
+  kv::Interest interest_ = {};
+  std::shared_ptr<const kv::Settings> settings_ = std::make_shared<kv::Settings>();
 };
 
 }  // namespace proa::server

@@ -16,20 +16,19 @@ using ::proa::testing::SimRuntime;
 
 /// Answers every request at once and remembers its text.
 struct Recorder final : Replica {
-  void write(std::vector<Write> batch) override {
-    for (Write& one : batch) {
-      received += std::string{text_of(one.command)} + " ";
-      one.done(kv::Reply{kv::Ok{}});
-    }
+  void write(Write one) override { answer(one); }
+  void read(Read one) override { answer(one); }
+  void answer(auto& request) {
+    received += std::string{text_of(request.batch)} + " ";
+    request.done(kv::Replies{});
   }
-  void read(std::vector<Read> batch) override {
-    for (Read& one : batch) {
-      received += std::string{text_of(one.query.keys.front())} + " ";
-      one.done(kv::Reply{kv::Nil{}});
-    }
-  }
+  void set_listener(Fn<void(const kv::Events&)> given) override { listener = std::move(given); }
+  void set_interest(kv::Interest given) override { interest = given; }
+  std::shared_ptr<const kv::Settings> settings() const override { return {}; }
   ReplicaStatus status() const override { return {}; }
   std::string received;
+  Fn<void(const kv::Events&)> listener;
+  kv::Interest interest;
 };
 
 class StartupReplicaTest : public ::testing::Test {
@@ -44,24 +43,16 @@ class StartupReplicaTest : public ::testing::Test {
   }
   void on_loop(Fn<void()> task) { runtime->run_on_loop(task); }
   ReplyDone done() {
-    return [this](const Result<kv::Reply>& reply) {
+    return [this](const Result<kv::Replies>& reply) {
       reply ? ++answers : ++refusals[reply.error().code];
       if (!reply) last_detail = reply.error().detail;
     };
   }
   void write(const std::string& command) {
-    on_loop([&] {
-      std::vector<Write> batch;
-      batch.push_back({.command = SharedBytes::copy_of(command), .done = done()});
-      replica->write(std::move(batch));
-    });
+    on_loop([&] { replica->write({.batch = SharedBytes::copy_of(command), .done = done()}); });
   }
   void read(const std::string& key) {
-    on_loop([&] {
-      std::vector<Read> batch;
-      batch.push_back({.query = {.keys = {SharedBytes::copy_of(key)}}, .done = done()});
-      replica->read(std::move(batch));
-    });
+    on_loop([&] { replica->read({.batch = SharedBytes::copy_of(key), .done = done()}); });
   }
 
   Scheduler scheduler{1};
@@ -87,6 +78,15 @@ TEST_F(StartupReplicaTest, RequestsGoOnInTheirOrderWhenRaftRuns) {
   EXPECT_EQ(answers, 3U);
   run_for(5s);
   EXPECT_TRUE(refusals.empty());
+}
+
+TEST_F(StartupReplicaTest, HandsListenerAndInterestOver) {
+  replica->set_listener([](const kv::Events&) {});
+  replica->set_interest({.messages = true});
+  Recorder next;
+  on_loop([&] { replica->hand_over(next); });
+  EXPECT_TRUE(next.listener);
+  EXPECT_TRUE(next.interest.messages);
 }
 
 TEST_F(StartupReplicaTest, RequestsAreRefusedWithTheReasonAfterTheirWait) {

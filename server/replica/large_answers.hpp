@@ -16,9 +16,8 @@ class LargeAnswers {
   static constexpr Duration kTimePerByte = std::chrono::nanoseconds{50};  ///< 20 MB a second
   static constexpr Duration kBurst = std::chrono::milliseconds{100};
 
-  /// Counts the answer if it may be sent.
+  /// Counts these bytes of an answer of at least kBytesMin, if they may be sent.
   bool may_send(Instant now, std::size_t bytes) {
-    if (bytes < kBytesMin) return true;
     if (now + kBurst < used_until_) return false;
     used_until_ = std::max(used_until_, now) + kTimePerByte * static_cast<Duration::rep>(bytes);
     return true;

@@ -2,85 +2,99 @@
 
 #include <gtest/gtest.h>
 
-#include "kv/level1/test_support.hpp"
+#include <string>
+#include <vector>
+
+#include "kv/commands/test_support.hpp"
 
 namespace proa::server {
 namespace {
 
-kv::SetRangeCommand zeros(std::string_view key, std::uint64_t bytes) {
-  return {.key = view_of(key), .offset = bytes, .value = view_of("x")};
-}
-
 struct Budget : ::testing::Test {
-  bool takes(const kv::Command& command) {
-    const auto share = budget.take(command, kv::encode_command(command).size()).value();
-    if (share) last = *share;
-    return share.has_value();
+  /// `fits`, `later` or `OOM`.
+  std::string take(const std::vector<std::string>& lines) {
+    std::vector<kv::Words> commands;
+    commands.reserve(lines.size());
+    for (const std::string& line : lines)
+      commands.push_back(kv::words_of(line));
+    const SharedBytes batch = redis->batch_of(commands);
+    const auto share = budget.take(budget.need_of(batch).value(), batch.size());
+    if (!share) return share.error().detail.contains(kMemoryIsUnsettled) ? "later" : "?";
+    if (*share) last = **share;
+    return *share ? "fits" : "OOM";
   }
+  void run(std::string_view line) { ASSERT_FALSE((*redis)(line).starts_with('-')); }
 
-  std::shared_ptr<kv::Store> store = std::make_shared<kv::Store>();
-  MemoryBudget budget{store, {.data = 1'000'000, .capacity = 2'200'000}};
+  std::shared_ptr<kv::TestStore> redis = std::make_shared<kv::TestStore>();
+  MemoryBudget budget{{redis, &redis->store}, {.data = 1'000'000, .capacity = 2'400'000}};
   MemoryBudget::Share last = {};
 };
 
 TEST_F(Budget, CountsACommandUntilItHasEnded) {
-  EXPECT_TRUE(takes(zeros("a", 600'000)));
-  EXPECT_FALSE(takes(zeros("b", 600'000)));
+  EXPECT_EQ(take({"setrange a 600000 x"}), "fits");
+  EXPECT_EQ(take({"setrange b 600000 x"}), "later");
   budget.give_back(last);
-  EXPECT_TRUE(takes(zeros("b", 600'000)));
+  EXPECT_EQ(take({"setrange b 600000 x"}), "fits");
 }
 
 TEST_F(Budget, CountsOnlyWhatAValueGrows) {
-  kv::apply(*store, zeros("a", 600'000));
-  EXPECT_TRUE(takes(zeros("a", 500'000)));
-  EXPECT_FALSE(takes(zeros("a", 1'100'000)));
+  EXPECT_EQ(take({"setrange a 600000 x", "setbit a 4800000 1"}), "fits");
+  budget.give_back(last);
+  run("setrange a 600000 x");
+  EXPECT_EQ(take({"setrange a 500000 x"}), "fits");
+  EXPECT_EQ(take({"setrange a 1100000 x"}), "OOM");
+  EXPECT_EQ(take({"rename a b", "setrange a 500000 x"}), "OOM");
+  EXPECT_EQ(take({"swapdb 0 1", "setrange a 500000 x"}), "OOM");
 }
 
 TEST_F(Budget, CountsACopyByItsSourceAlsoIfThatIsNotStoredYet) {
-  const kv::CopyCommand copy{.from = view_of("a"), .to = view_of("b")};
-  ASSERT_TRUE(takes(zeros("a", 600'000)));
-  EXPECT_FALSE(takes(copy));
-  kv::apply(*store, zeros("a", 600'000));
+  EXPECT_EQ(take({"setrange a 600000 x", "copy a b"}), "OOM");
+  ASSERT_EQ(take({"setrange a 600000 x"}), "fits");
+  EXPECT_EQ(take({"copy a b"}), "later");
+  run("setrange a 600000 x");
   budget.give_back(last);
-  EXPECT_FALSE(takes(copy));
-  EXPECT_TRUE(takes(kv::CopyCommand{.from = view_of("small"), .to = view_of("b")}));
+  EXPECT_EQ(take({"copy a b"}), "OOM");
+  EXPECT_EQ(take({"copy small b"}), "fits");
 }
 
-TEST_F(Budget, CountsAllStepsOfATransaction) {
-  using Steps = std::vector<kv::Step>;
-  const kv::AddDecimalCommand digits{.key = view_of("n"), .by = view_of("1e4900")};
-  EXPECT_FALSE(takes(kv::TransactionCommand{.steps = Steps(300, digits)}));
-  kv::apply(*store, zeros("a", 600'000));
-  const kv::RenameCommand rename{.from = view_of("a"), .to = view_of("b")};
-  EXPECT_FALSE(takes(kv::TransactionCommand{.steps = {rename, zeros("a", 600'000)}}));
+TEST_F(Budget, TakesOnlyWhatFreesOrReadsAtTheLimit) {
+  run("setrange a 1010000 x");
+  EXPECT_EQ(take({"incr n"}), "OOM");
+  EXPECT_EQ(take({"del a", "incr n"}), "OOM");
+  EXPECT_EQ(take({"get a", "rename a b", "del a", "flushall", "config set maxmemory 0"}), "fits");
+  EXPECT_EQ(budget.bytes_to_evict(), 0U);
 }
 
-TEST_F(Budget, TakesWhatFreesOrReadsAtTheLimit) {
-  kv::apply(*store, zeros("a", 1'010'000));
-  const kv::DeleteCommand remove{.keys = {view_of("a")}};
-  const kv::AddCommand add{.key = view_of("n")};
-  EXPECT_FALSE(takes(add));
-  EXPECT_TRUE(takes(remove));
-  EXPECT_TRUE(takes(kv::FlushCommand{}));
-  EXPECT_TRUE(takes(kv::TransactionCommand{.steps = {add, remove}}));
-  kv::apply(*store, zeros("b", 200'000));
-  EXPECT_FALSE(takes(kv::TransactionCommand{.steps = {add, remove}}));
-  EXPECT_TRUE(takes(remove));
-  EXPECT_TRUE(takes(kv::RenameCommand{.from = view_of("a"), .to = view_of("b")}));
-  const std::string long_name(1000, 'b');
-  EXPECT_FALSE(takes(kv::RenameCommand{.from = view_of("a"), .to = view_of(long_name)}));
+TEST_F(Budget, LetsWritesRunALittleAheadOfTheEviction) {
+  run("setrange a 1010000 x");
+  run("config set maxmemory-policy volatile-lru");
+  EXPECT_EQ(take({"incr n"}), "OOM");
+  run("expire a 100");
+  EXPECT_EQ(budget.bytes_to_evict(), redis->store.bytes() - 1'000'000);
+  EXPECT_EQ(take({"setrange b 200000 x"}), "fits");
+  EXPECT_EQ(take({"incr n"}), "later");
+  EXPECT_EQ(take({"setrange b 1200000 x"}), "OOM");
+}
+
+TEST_F(Budget, TakesTheLimitOfTheClusterWithinTheCapacity) {
+  for (const auto& [setting, limit] :
+       {std::pair{"5000", 5000U}, {"1gb", 2'100'000U}, {"0", 2'100'000U}}) {
+    run(std::string{"config set maxmemory "} + setting);
+    EXPECT_EQ(budget.limit(), limit);
+  }
+  EXPECT_EQ((MemoryBudget{{redis, &redis->store}, {.data = 7}}.limit()), 0U);
 }
 
 TEST_F(Budget, OfANewLeaderTakesLittle) {
   budget.set_view(MemoryBudget::View::of_new_leader);
-  EXPECT_TRUE(takes(zeros("a", 1000)));
-  EXPECT_EQ(budget.take(zeros("a", 600'000), 0).error().code, Errc::busy);
+  EXPECT_EQ(take({"setrange a 1000 x"}), "fits");
+  EXPECT_EQ(take({"setrange a 600000 x"}), "later");
 }
 
 TEST_F(Budget, LeavesABackupRoomBesideThePresentData) {
   EXPECT_EQ(budget.backup_bytes_max(), 1'000'000U);
-  kv::apply(*store, zeros("a", 800'000));
-  EXPECT_LT(budget.backup_bytes_max(), 700'000U);
+  run("setrange a 800000 x");
+  EXPECT_LT(budget.backup_bytes_max(), 800'000U);
 }
 
 }  // namespace

@@ -1,48 +1,51 @@
 #include "server/replica/raft_replica.hpp"
 
 #include <algorithm>
-#include <any>
 #include <utility>
 
-#include "server/replica/fail_all.hpp"
+#include "server/replica/evictor.hpp"
+#include "server/replica/expirer.hpp"
+#include "server/replica/follower_reads.hpp"
+#include "server/replica/reads.hpp"
 #include "server/replica/reply_codec.hpp"
+#include "server/replica/request_errors.hpp"
 
 namespace proa::server {
 namespace {
 
 constexpr Duration kCatchUpLimit = std::chrono::seconds{1};
 
-Result<kv::Reply> reply_of(Result<Applied> applied) {
-  if (!applied) {
-    Error why = std::move(applied).error();
-    // A leader that takes no requests of followers. Clients cannot reach it from here.
-    if (why.code == Errc::unsupported_by_leader && why.leader) why.code = Errc::peer_unreachable;
-    return fail(std::move(why));
-  }
-  auto* const reply = std::any_cast<kv::Reply>(&applied->response);
-  PROA_ASSERT(reply != nullptr);
-  return std::move(*reply);
+StoreReads::OnLane fsm_lane_of(const std::shared_ptr<RaftView>& view) {
+  return [weak = std::weak_ptr{view}, runtime = view->runtime](Fn<void()> task,
+                                                               StoreReads::Done done) {
+    if (const auto alive = weak.lock())
+      return alive->raft->read(ReadLevel::stale, std::move(task)).then(std::move(done));
+    runtime->loop().post([done = std::move(done)]() mutable { done(fail(stopped_error())); });
+  };
 }
-
-/// The writes of a batch that Raft has got. Their callbacks share it, and so need no allocation.
-struct ProposedWrites {
-  std::shared_ptr<MemoryBudget> memory = {};
-  std::vector<std::pair<ReplyDone, MemoryBudget::Share>> writes = {};
-
-  void end(std::size_t which, Result<Applied> applied) {
-    auto& [done, share] = writes[which];
-    if (memory != nullptr) memory->give_back(share);
-    std::exchange(done, {})(reply_of(std::move(applied)));
-  }
-};
 
 }  // namespace
 
+struct RaftReplica::Running {
+  std::shared_ptr<RaftView> view = {};
+  std::shared_ptr<ClusterLevel> level = {};
+  std::shared_ptr<Writes> writes = {};
+  std::shared_ptr<Interests> interests = {};
+  std::shared_ptr<Reads> reads = {};
+  std::shared_ptr<FollowerReads> follower_reads = {};
+  std::shared_ptr<Expirer> expirer = {};
+  std::shared_ptr<Evictor> evictor = {};
+  Subscription raft_events = {};
+};
+
 void forward_writes(Config& config, std::shared_ptr<MemoryBudget> memory) {
+  config.level = kv::kLevel;
   config.forward_to_leader = true;
   config.leader_wait = kLeaderWait;
   config.responses = std::make_shared<ReplyCodec>(std::move(memory));
 }
+
+RaftReplica::RaftReplica(RaftReplicaParts parts) : parts_(std::move(parts)) {}
 
 std::shared_ptr<RaftReplica> RaftReplica::create(RaftReplicaParts parts) {
   const std::shared_ptr<RaftReplica> replica{new RaftReplica{std::move(parts)}};
@@ -53,10 +56,8 @@ std::shared_ptr<RaftReplica> RaftReplica::create(RaftReplicaParts parts) {
 
 RaftReplica::~RaftReplica() {
   Fn<void()> stop = [this] {
-    events_ = {};
-    expirer_.reset();
-    leader_.reset();
-    store_reads_.reset();
+    running_.reset();
+    listener_ = {};
   };
   Runtime& runtime = *parts_.runtime;
   runtime.ended() ? stop() : runtime.run_on_loop(stop);
@@ -64,65 +65,89 @@ RaftReplica::~RaftReplica() {
 
 void RaftReplica::start() {
   const auto weak = weak_from_this();
-  events_ = raft().observe_all([weak](const AnyEvent&) {
+  const auto view = std::make_shared<RaftView>(RaftView{
+      .runtime = parts_.runtime, .raft = parts_.raft, .store = parts_.store, .self = parts_.self});
+  const auto relay = std::make_shared<EventRelay>(parts_.runtime, [weak](const kv::Events& events) {
+    if (const auto self = weak.lock()) self->on_store_events(events);
+  });
+  parts_.store->set_listener([relay](kv::Events events) { relay->add(std::move(events)); });
+  const auto store_reads =
+      std::make_shared<StoreReads>(parts_.runtime, parts_.store, relay, fsm_lane_of(view));
+  running_ = std::make_unique<Running>();
+  Running& all = *running_;
+  all.view = view;
+  all.level = std::make_shared<ClusterLevel>(view);
+  all.writes = std::make_shared<Writes>(view, all.level, parts_.memory);
+  all.interests = std::make_shared<Interests>(view);
+  all.reads = std::make_shared<Reads>(Reads::Parts{.view = view,
+                                                   .calls = parts_.calls,
+                                                   .store_reads = store_reads,
+                                                   .writes = all.writes,
+                                                   .interests = all.interests});
+  all.follower_reads = std::make_shared<FollowerReads>(view, store_reads, all.interests);
+  all.expirer = std::make_shared<Expirer>(view, all.writes);
+  if (parts_.memory != nullptr) {
+    all.evictor = std::make_shared<Evictor>(view, all.writes, parts_.memory);
+    parts_.memory->set_on_change([evictor = std::weak_ptr{all.evictor}] {
+      if (const auto alive = evictor.lock()) alive->check();
+    });
+  }
+  all.raft_events = raft().observe_all([weak](const AnyEvent&) {
     if (const auto self = weak.lock()) self->on_raft_event();
   });
-  auto on_lane = [weak, runtime = parts_.runtime](Fn<void()> task, StoreReads::Done done) {
-    if (const auto self = weak.lock())
-      return self->raft().read(ReadLevel::stale, std::move(task)).then(std::move(done));
-    runtime->loop().post([done = std::move(done)]() mutable { done(fail(stopped_error())); });
-  };
-  store_reads_ = std::make_shared<StoreReads>(parts_.runtime, parts_.store, std::move(on_lane));
-  leader_.emplace(parts_.runtime, parts_.calls);
-  expirer_ = std::make_shared<Expirer>(parts_.runtime, raft(), parts_.store);
   on_raft_event();
 }
 
 void RaftReplica::on_raft_event() {
-  const Term led = leads() ? status_.term : Term{};
-  status_ = raft().status();
+  RaftView& view = *running_->view;
+  const Term led = view.leads() ? view.status.term : Term{};
+  view.status = raft().status();
   if (parts_.memory != nullptr) set_view_of_memory(led);
-  leader_->follow(leads() ? std::nullopt : status_.leader);
-  expirer_->follow(leads());
+  running_->level->follow();
+  running_->reads->follow();
+  running_->expirer->follow();
 }
 
 /// `led`: the term in which this server led before the event.
 void RaftReplica::set_view_of_memory(Term led) {
   using View = MemoryBudget::View;
-  if (!leads()) return parts_.memory->set_view(status_.leader ? View::of_follower : View::complete);
-  if (status_.term == led) return;
+  const Status& now = running_->view->status;
+  if (!leads()) return parts_.memory->set_view(now.leader ? View::of_follower : View::complete);
+  if (now.term == led) return;
   parts_.memory->set_view(View::of_new_leader);
-  auto on_applied = [weak = weak_from_this(), term = status_.term](const Result<LogIndex>&) {
+  auto on_applied = [weak = weak_from_this(), term = now.term](const Result<LogIndex>&) {
     const auto self = weak.lock();
-    if (self != nullptr && self->leads() && self->status_.term == term)
+    if (self != nullptr && self->leads() && self->running_->view->status.term == term)
       self->parts_.memory->set_view(View::complete);
   };
-  raft().wait_applied(status_.last_log.index).then(std::move(on_applied));
+  raft().wait_applied(now.last_log.index).then(std::move(on_applied));
 }
 
-bool RaftReplica::is_removed() const {
-  const Configuration& members = status_.latest_configuration.configuration;
-  return !members.empty() && !members.is_member(parts_.self);
+void RaftReplica::on_store_events(const kv::Events& events) {
+  running_->interests->announce(events);
+  if (listener_) listener_(events);
 }
 
-/// A removed server hears of no new leader.
-bool RaftReplica::may_wait() const {
-  return status_.role != Role::shutdown && (leads() || status_.leader || !is_removed());
+void RaftReplica::set_listener(Fn<void(const kv::Events&)> listener) {
+  listener_ = std::move(listener);
 }
 
-Error RaftReplica::not_leader() const {
-  if (status_.role == Role::shutdown) return stopped_error();
-  if (is_removed()) {
-    return {.code = Errc::not_leader,
-            .outcome = Outcome::not_executed,
-            .detail = "this server is not a member of the cluster; connect to another one"};
-  }
-  return {.code = Errc::not_leader,
-          .outcome = Outcome::not_executed,
-          .leader = status_.leader,
-          .detail = status_.leader ? "this server is not the leader"
-                                   : "no leader is known; a majority of the servers must run and "
-                                     "reach each other"};
+void RaftReplica::set_interest(kv::Interest interest) {
+  const unsigned before = bits_of(running_->interests->own());
+  running_->interests->set_own(interest);
+  if ((bits_of(interest) & ~before) != 0) running_->reads->tell_interest();
+}
+
+void RaftReplica::write(Write write) { running_->writes->write(std::move(write)); }
+
+void RaftReplica::read(Read read) { running_->reads->read(std::move(read)); }
+
+void RaftReplica::withdraw(std::uint64_t client) { running_->writes->withdraw(client); }
+
+bool RaftReplica::leads() const { return running_->view->leads(); }
+
+Error RaftReplica::cause_of_delay() const {
+  return running_->view->knows_leader() ? Replica::cause_of_delay() : running_->view->not_leader();
 }
 
 ReplicaStatus RaftReplica::status() const {
@@ -140,20 +165,18 @@ ReplicaStatus RaftReplica::status() const {
           .commit_index = now.commit_index,
           .applied_index = now.applied_index,
           .servers = servers.size(),
-          .keys = parts_.store->key_count(),
-          .forwarded_writes = forwarded_writes_,
-          .forwarded_reads = forwarded_reads_,
+          .store = parts_.store->figures(),
+          .forwarded_writes = running_->writes->forwarded(),
+          .forwarded_reads = running_->reads->forwarded(),
           .voters = static_cast<std::size_t>(
               std::ranges::count(servers, Suffrage::voter, &Server::suffrage)),
-          .expiring_keys = parts_.store->expiring_key_count(),
-          .expired_keys = parts_.store->expired_key_count(),
           .followers = static_cast<std::size_t>(std::ranges::count_if(now.peers, answers))};
 }
 
 /// Runs `then` when this server has applied what the leader has committed. It also runs it after
 /// kCatchUpLimit or an error: the callers work without a leader, too.
 void RaftReplica::catch_up(Fn<void()> then) {
-  if (leads() || !status_.leader) return then();
+  if (leads() || !running_->view->status.leader) return then();
   raft()
       .read_index()
       .within(kCatchUpLimit)
@@ -172,62 +195,6 @@ void RaftReplica::snapshot(Fn<void(Result<void>)> done) {
   });
 }
 
-// ---- Writes ----
-
-/// False: the write is refused. The leader decides on forwarded writes. Those that may make much
-/// from a short command count here too, since this server may lead before they leave.
-bool RaftReplica::admit(Write& write, MemoryBudget::Share& share) {
-  const bool is_forwarded = !leads() && status_.leader;
-  if (parts_.memory == nullptr || (is_forwarded && write.need)) return true;
-  const std::size_t bytes = write.command.size();
-  auto taken = write.need ? parts_.memory->take(*write.need, bytes)
-                          : parts_.memory->take(kv::decode_command(write.command).value(), bytes);
-  if (taken && *taken) {
-    share = **taken;
-    return true;
-  }
-  Result<kv::Reply> reply = kv::Reply{kv::Refusal{kOutOfMemory}};
-  if (!taken) reply = fail(std::move(taken).error());
-  parts_.runtime->loop().post([done = std::move(write.done), reply = std::move(reply)]() mutable {
-    done(std::move(reply));
-  });
-  return false;
-}
-
-void RaftReplica::write(std::vector<Write> batch) {
-  if (!may_wait()) {
-    return parts_.runtime->loop().post(
-        [batch = std::move(batch), why = not_leader()]() mutable { fail_all(batch, why); });
-  }
-  const auto open = std::make_shared<ProposedWrites>(ProposedWrites{.memory = parts_.memory});
-  open->writes.reserve(batch.size());
-  std::vector<CommandWithExtensions> commands;
-  commands.reserve(batch.size());
-  for (Write& one : batch) {
-    MemoryBudget::Share share;
-    if (!admit(one, share)) continue;
-    if (!leads()) forwarded_writes_ += one.requests;
-    commands.push_back({.command = std::move(one.command), .client = one.client});
-    open->writes.emplace_back(std::move(one.done), share);
-  }
-  std::size_t which = 0;
-  for (Future<Applied>& applied : raft().apply_all(std::move(commands))) {
-    applied.then([open, which](Result<Applied> result) { open->end(which, std::move(result)); });
-    ++which;
-  }
-}
-
-void RaftReplica::withdraw(std::uint64_t client) {
-  // It fails only if Raft stops or is busy. The outcome of the writes is then unknown.
-  raft().withdraw(client).then([](const Result<void>&) {});
-}
-
-Error RaftReplica::cause_of_delay() const {
-  return leads() || status_.leader ? Replica::cause_of_delay() : not_leader();
-}
-
-// ---- Calls of followers ----
-
 void RaftReplica::serve(CallServer& server) {
   Fn<void()> task = [&] {
     forwarded_bytes_ = server.open_bytes();
@@ -235,7 +202,7 @@ void RaftReplica::serve(CallServer& server) {
                                                    CallRespond respond) {
       const auto self = weak.lock();
       if (self == nullptr) return respond(fail(stopped_error()));
-      self->on_forwarded_read(body, std::move(respond));
+      self->running_->follower_reads->on_call(body, std::move(respond));
     });
   };
   parts_.runtime->run_on_loop(task);

@@ -35,9 +35,7 @@ using ReplyDone = Fn<void(Result<kv::Replies>)>;
 struct Write {
   SharedBytes batch = {};
   ReplyDone done = {};
-  /// Writes with the same number are executed in the order of the calls; the others may change
-  /// places when the leader changes.
-  std::uint64_t client = 0;
+  std::uint64_t client = 0;  ///< below 2^63; it has at most one open write
   std::size_t commands = 1;
 };
 
@@ -72,19 +70,18 @@ struct ReplicaStatus {
   std::uint64_t forwarded_writes = 0;
   std::uint64_t forwarded_reads = 0;
   std::size_t voters = 0;
-  std::size_t followers = 0;        ///< of a leader: those that answered within a heartbeat timeout
+  std::size_t followers = 0;  ///< of a leader: those that answered within a heartbeat timeout
 };
 
 /// The replicated store, as the Redis server uses it. Threads: the loop.
 class Replica {
  public:
   virtual ~Replica() = default;
-  /// Each `done` runs once, on the loop, never inside this call. Writes of a client that are
-  /// executed take effect in the order of the calls. Without a
-  /// leader they wait for one. After an error, Error::outcome says whether the write may have been
+  /// Each `done` runs once, on the loop, never inside this call. Without a leader the write waits
+  /// for one. After an error, Error::outcome says whether the write may have been
   /// executed. The caller limits the time.
   virtual void write(Write write) = 0;
-  /// The open writes of this client that have not left this server soon end with
+  /// The open write of this client, if it has not left this server, soon ends with
   /// Outcome::not_executed.
   virtual void withdraw(std::uint64_t /*client*/) {}
   /// The refusal for a request that has waited for too long.
@@ -96,7 +93,7 @@ class Replica {
   /// Linearizable: each reply includes every write that any server acknowledged before the call.
   /// Open reads may overtake each other.
   virtual void read(Read read) = 0;
-  /// `listener` runs on the loop, and gets what `set_interest` has asked for.
+  /// `listener` runs on the loop, and gets at least what `set_interest` has asked for.
   virtual void set_listener(Fn<void(const kv::Events&)> listener) = 0;
   /// It holds for all entries that a later read from the own store does not see.
   virtual void set_interest(kv::Interest interest) = 0;
@@ -105,6 +102,8 @@ class Replica {
   virtual bool leads() const { return status().role == Role::leader; }
   /// An estimate of the memory that keys and values use on this server. Quick.
   virtual std::uint64_t stored_bytes() const { return 0; }
+  /// For stored_bytes, by CONFIG SET or by the settings of this server; 0: none.
+  virtual std::uint64_t memory_limit() const { return 0; }
   /// Bytes of the requests that other servers have sent and that are not answered yet.
   virtual std::uint64_t forwarded_bytes() const { return 0; }
   /// Stores a snapshot on this server, unless the last one has everything. A follower catches up
@@ -113,7 +112,8 @@ class Replica {
   virtual void snapshot(Fn<void(Result<void>)> done) {
     done(refused(Errc::not_leader, "this server is starting"));
   }
-  /// `next` gets all later requests. Passes those on that wait here.
+  /// `next` gets all later requests. Passes those on that wait here, the listener and the
+  /// interest.
   virtual void hand_over(Replica& /*next*/) {}
 };
 

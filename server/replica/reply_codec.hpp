@@ -8,9 +8,9 @@
 
 namespace proa::server {
 
-/// Carries replies of the store from the leader to a follower. A reply of more than 65 MiB, with 16
-/// bytes for each value, cannot be forwarded: the command is executed, and the client gets an
-/// error. Threads: the loop.
+/// Carries responses of the store from the leader to a follower. Replies of more than 65 MiB
+/// together cannot be forwarded: the commands are executed, and errors replace the largest replies.
+/// Threads: the loop.
 class ReplyCodec final : public ResponseCodec {
  public:
   /// `memory`: nullptr if there is no limit.
@@ -21,6 +21,8 @@ class ReplyCodec final : public ResponseCodec {
   Result<Applied> decode(const SharedBytes& bytes) override;
 
  private:
+  Result<kv::MemoryNeed> need_of(const SharedBytes& command);
+
   std::shared_ptr<MemoryBudget> memory_;
 };
 

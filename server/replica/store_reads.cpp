@@ -2,81 +2,127 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
-
-#include "server/replica/store_answers.hpp"
 
 namespace proa::server {
 namespace {
 
-/// Jobs of one step with a query such as SCAN, whose work is known only afterwards.
-constexpr std::size_t kUnknownJobsMax = 64;
+constexpr std::size_t kReadsPerStepMax = 256;
+/// A command may take long although its batch and its reply are short.
+constexpr std::uint64_t kStepMicrosecondsMax = 2000;
 
-std::size_t planned_work(const StoreReads::Job& job) {
-  return job.work_max >= kv::kWorkMax ? kStepWorkMax / kUnknownJobsMax : job.work_max;
+bool follows_events(const OpenRead& open) { return open.read.from != Read::From::any_store; }
+
+/// Returns the work, see kStepBytesMax.
+std::size_t read_from_store(kv::Store::Reader& reader, OpenRead& open) {
+  if (reader.restores() != open.restores) {
+    open.state = OpenRead::State::was_replaced;
+    return 1;
+  }
+  std::size_t bytes = StoreReads::kWeightOfBatch * open.read.batch.size();
+  auto replies =
+      reader.answer(open.read.batch, open.now.value_or(WallTime{}), StoreReads::kReplyBytes);
+  open.state = replies && !*replies ? OpenRead::State::needs_entry : OpenRead::State::answered;
+  if (!replies) {
+    open.replies = fail(std::move(replies).error());
+  } else if (*replies) {
+    bytes += (*replies)->bytes.text.size();
+    open.replies = **std::move(replies);
+  }
+  return bytes;
+}
+
+void end_read(OpenRead& open, const StoreReads::Unanswered& unanswered) {
+  if (open.state != OpenRead::State::answered) return unanswered(std::move(open));
+  open.read.done(std::move(open.replies));
 }
 
 }  // namespace
 
 struct StoreReads::Step {
-  std::vector<Job> jobs = {};
-  std::size_t jobs_read = 0;
+  std::vector<Waiting> reads = {};
+  std::size_t count_read = 0;
+  std::uint64_t events_before = 0;
 
   /// On the lane.
-  void read(const kv::Store& store) {
-    for (std::size_t work = 0; jobs_read < jobs.size() && work < kStepWorkMax; ++jobs_read) {
-      store.read([&](kv::Store::Reader reader) {
-        jobs[jobs_read].read(reader);
-        work += reader.work();
-      });
+  void read(kv::Store::Reader& reader) {
+    std::size_t bytes = 0;
+    std::uint64_t microseconds = 0;
+    while (count_read < reads.size() && bytes < kStepBytesMax &&
+           microseconds < kStepMicrosecondsMax) {
+      OpenRead& open = reads[count_read++].open;
+      bytes += read_from_store(reader, open);
+      if (!open.replies) continue;
+      for (const kv::Replies::One& one : open.replies->all)
+        microseconds += one.microseconds;
     }
   }
 };
 
 StoreReads::StoreReads(std::shared_ptr<Runtime> runtime, std::shared_ptr<const kv::Store> store,
-                       OnLane on_lane)
-    : runtime_(std::move(runtime)), store_(std::move(store)), on_lane_(std::move(on_lane)) {}
+                       std::shared_ptr<EventRelay> events, OnLane on_lane)
+    : runtime_(std::move(runtime)),
+      store_(std::move(store)),
+      events_(std::move(events)),
+      on_lane_(std::move(on_lane)) {}
 
-void StoreReads::add(Job job) {
-  job.work_max = std::max<std::size_t>(job.work_max, 1);
-  if (try_on_loop(job)) return job.done({});
-  waiting_.push_back(std::move(job));
+void StoreReads::answer(OpenReads reads, const Unanswered& unanswered) {
+  if (!events_->is_held() && std::ranges::any_of(reads, follows_events)) events_->pass_on();
+  const std::size_t bytes_before = turn_bytes_;
+  store_->try_read([&](kv::Store::Reader& reader) { read_on_loop(reader, reads); });
+  if (bytes_before == 0 && turn_bytes_ > 0)
+    runtime_->at_turn_end([self = shared_from_this()] { self->turn_bytes_ = 0; });
+  for (OpenRead& open : reads) {
+    if (open.state == OpenRead::State::unread) {
+      waiting_.push_back({std::move(open), unanswered});
+    } else {
+      end_read(open, unanswered);
+    }
+  }
   start_step();
 }
 
-bool StoreReads::try_on_loop(Job& job) {
-  if (turn_work_ + job.work_max > kStepWorkMax) return false;
-  const auto has_read = store_->try_read([&](kv::Store::Reader reader) {
-    job.read(reader);
-    return true;
-  });
-  if (!has_read) return false;
-  if (turn_work_ == 0) runtime_->at_turn_end([self = shared_from_this()] { self->turn_work_ = 0; });
-  turn_work_ += job.work_max;
-  return true;
+bool StoreReads::suits_loop(const Read& read) const {
+  return read.is_fast && turn_bytes_ + kWeightOfBatch * read.batch.size() <= kStepBytesMax &&
+         (read.from == Read::From::any_store || !events_->is_held());
+}
+
+void StoreReads::read_on_loop(kv::Store::Reader& reader, OpenReads& reads) {
+  batches_.clear();
+  for (std::size_t bytes = turn_bytes_; const OpenRead& open : reads) {
+    if (!suits_loop(open.read)) continue;
+    bytes += kWeightOfBatch * open.read.batch.size();
+    if (bytes <= kStepBytesMax) batches_.push_back(open.read.batch);
+  }
+  if (batches_.size() > 1) reader.prefetch(batches_);
+  for (OpenRead& open : reads)
+    if (suits_loop(open.read)) turn_bytes_ += read_from_store(reader, open);
 }
 
 void StoreReads::start_step() {
   if (is_on_lane_ || waiting_.empty()) return;
   const auto step = std::make_shared<Step>();
-  std::size_t work = 0;
-  do {
-    work += planned_work(waiting_.front());
-    step->jobs.push_back(std::move(waiting_.front()));
-    waiting_.pop_front();
-  } while (!waiting_.empty() && work + planned_work(waiting_.front()) <= kStepWorkMax);
+  for (; !waiting_.empty() && step->reads.size() < kReadsPerStepMax; waiting_.pop_front())
+    step->reads.push_back(std::move(waiting_.front()));
+  if (std::ranges::any_of(step->reads, follows_events, &Waiting::open)) events_->hold();
   is_on_lane_ = true;
   on_lane_(
-      [store = store_, step] { step->read(*store); },
+      [store = store_, events = events_, step] {
+        store->read([&](kv::Store::Reader& reader) { step->read(reader); });
+        step->events_before = events->added();
+      },
       [self = shared_from_this(), step](const Result<void>& ran) { self->end_step(*step, ran); });
 }
 
 void StoreReads::end_step(Step& step, const Result<void>& ran) {
-  // After an error the lane may still read, so all jobs stay in the step and fail.
-  for (; ran && step.jobs.size() > step.jobs_read; step.jobs.pop_back())
-    waiting_.push_front(std::move(step.jobs.back()));
-  for (Job& job : step.jobs)
-    std::exchange(job.done, {})(ran);
+  if (ran) {
+    for (; step.reads.size() > step.count_read; step.reads.pop_back())
+      waiting_.push_front(std::move(step.reads.back()));
+    events_->pass_on(step.events_before);
+  }
+  // After an error the lane may still read, so all reads stay in the step and fail.
+  for (Waiting& one : step.reads)
+    ran ? end_read(one.open, one.unanswered) : one.open.read.done(fail(ran.error()));
+  events_->release();
   is_on_lane_ = false;
   start_step();
 }
