@@ -68,6 +68,17 @@ TEST(Dump, OfEachEncodingIsRestoredAndDumpedAgain) {
   }
 }
 
+TEST(Dump, MayHaveALinkWithALeadingZero) {
+  for (const std::string_view link : {"7fff", "00ffff"}) {
+    const std::string rest = rdb::bytes_of_hex("0100 f0fa3f0000") + std::string(16378, 'x') +
+                             rdb::bytes_of_hex(link) + '\xFF';
+    const auto size = static_cast<std::uint32_t>(rest.size() + 4);
+    std::string body = "\x14" + rdb_length(size);
+    body.append(text_of(little_endian(size))).append(rest);
+    EXPECT_EQ(restored_text(rdb::framed(body, 11)), "a collection") << link;
+  }
+}
+
 TEST(Dump, ThatIsCutOffOrHasMoreBytesIsRefused) {
   for (const rdb::Sample& sample : rdb::kSamples) {
     const std::string body = rdb::bytes_of_hex(sample.hex);

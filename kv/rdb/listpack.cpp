@@ -25,8 +25,9 @@ std::size_t shortest_link_bytes(std::uint64_t size) {
   return (static_cast<std::size_t>(std::bit_width(size)) + 6) / 7;
 }
 
-/// For the sizes 2^14 - 1 and 2^21 - 1 a link begins with a needless 0, but not in Redis 8.8.
-std::size_t usual_link_bytes(std::uint64_t size) {
+/// For the sizes 2^14 - 1 and 2^21 - 1, other versions than Redis 8.8 and Valkey 9.1 may begin a
+/// link with a needless 0. Each accepts only its own form.
+std::size_t padded_link_bytes(std::uint64_t size) {
   return size < 128 ? 1 : shortest_link_bytes(size + 1);
 }
 
@@ -58,7 +59,7 @@ Result<std::string> Listpack::read_element() {
   const std::size_t element_bytes = position() - start;
   PROA_TRY(const std::string_view first, bytes().raw(1));
   const std::size_t link_bytes =
-      first.front() == '\0' ? usual_link_bytes(element_bytes) : shortest_link_bytes(element_bytes);
+      first.front() == '\0' ? padded_link_bytes(element_bytes) : shortest_link_bytes(element_bytes);
   PROA_TRY(const std::string_view others, bytes().raw(link_bytes - 1));
   if (std::string(first).append(others) != back_link(element_bytes, link_bytes))
     return damaged("a listpack has a wrong link");
@@ -115,7 +116,7 @@ void ListpackWriter::add_integer(std::int64_t number) {
 }
 
 void ListpackWriter::end_element(std::size_t start) {
-  elements_ += back_link(bytes() - start, usual_link_bytes(bytes() - start));
+  elements_ += back_link(bytes() - start, shortest_link_bytes(bytes() - start));
   ++count_;
 }
 

@@ -20,7 +20,7 @@ Words exchanged_texts(std::size_t bytes_max) {
   Words texts = words_of(
       "0 127 128 -1 4095 -4096 4096 32767 -32769 8388607 8388608 -2147483648 2147483648 "
       "-9223372036854775808 9223372036854775808 007 1.5 \xF5");
-  for (const std::size_t bytes : {0U, 63U, 64U, 125U, 126U, 4095U, 4096U, 16377U, 16379U, 70000U}) {
+  for (const std::size_t bytes : {0U, 63U, 64U, 125U, 126U, 4095U, 4096U, 16378U, 16379U, 70000U}) {
     if (bytes <= bytes_max) texts.emplace_back(bytes, 'x');
   }
   return texts;
@@ -186,12 +186,6 @@ TEST_P(DumpExchange, MovesProducersAndReleasedEntries) {
   const Words again = words_of("XADD k IDMP p 2 * a b");
   EXPECT_EQ(store_(again), "'9000000000000-3'");
   EXPECT_EQ(ask(again), "'9000000000000-3'");
-}
-
-// Redis 8.8 ends an element of 16383 bytes with two bytes, Valkey with three.
-TEST_P(DumpExchange, MovesAnElementWhoseLinkHasTwoForms) {
-  run_words({"XADD", "k", "1-1", "a", std::string(16378, 'x'), "b", "c"});
-  expect_stream_exchange();
 }
 
 // The servers no longer write all of these encodings, but they read them.
