@@ -7,113 +7,123 @@
 #include <string_view>
 #include <vector>
 
-#include "kv/level1/test_support.hpp"
-#include "server/redis/command_table.hpp"
+#include "kv/commands/command_table.hpp"
+#include "kv/commands/test_support.hpp"
+#include "kv/level1/command.hpp"
+#include "kv/level1/translation.hpp"
 
 // Commands of Redis clients, from their arguments to the store. A command that ends one server ends
-// all of them, and again at each start. Two stores get the same commands, and PING restores one of
-// them from its snapshot. Both must reply the same, and write the same snapshots.
+// all of them, and again at each start. Two stores get the same entries. The second writes no
+// replies, and is sometimes restored from its snapshot. Their digests must be the same.
 //
-// A request is one byte for its command, one for its number of arguments, and one for each of them.
+// A request is one byte for its command, one for its number of arguments and for what precedes it,
+// and one for each argument.
 
-namespace proa::server {
+namespace proa::kv {
 namespace {
 
-constexpr std::size_t kArgumentsMax = 8;
-constexpr std::int64_t kStartSeconds = 2'000'000'000;
+constexpr std::uint64_t kExtendedBytesMax = std::uint64_t{1} << 20;  ///< more makes a run slow
 
 // clang-format off
 constexpr auto kWords = std::to_array<std::string_view>({
-    "a", "b", "", "*", "[a-", "[^a]?\\", "string",
-    "0", "1", "2", "-1", "-2", "1000", "2000000003", "2000000003000", "33554433", "4294967296",
-    "9223372036854775", "9223372036854775807", "-9223372036854775807", "-9223372036854775808",
-    "18446744073709551615", "0.1", "1e308", "-1e4932", "1e-4950", "inf", "nan",
-    "ABSTTL", "ASYNC", "COUNT", "DB", "EX", "EXAT", "FREQ", "GET", "GT", "IDLETIME", "IDX", "IFEQ",
-    "IFNE", "KEEPTTL", "LEN", "LT", "MATCH", "MINMATCHLEN", "NX", "PERSIST", "PX", "PXAT",
-    "REPLACE", "SAMPLES", "TYPE", "WITHMATCHLEN", "XX", "ENCODING", "USAGE"});
+    "a", "b", "c", "", "*", "[a-", "[^a]?\\", "string", "-", "+", "$", ">", "~", "(1", "[a", "1-1",
+    "1-*", "u8", "i64", "#1", "0", "1", "2", "3", "-1", "-2", "1000", "1800000003", "1800000003000",
+    "4294967296", "9223372036854775", "9223372036854775807", "-9223372036854775807",
+    "-9223372036854775808", "18446744073709551615", "0.1", "1e308", "-1e4932", "1e-4950", "inf",
+    "-inf", "nan"});
 // clang-format on
 
-bool depends_on_table(kv::QueryKind kind) {
-  using enum kv::QueryKind;
-  return kind == scan || kind == matching || kind == random_key || kind == memory;
+/// The words that follow `=` in the syntax of a command.
+Words tokens_of(const Command& command) {
+  Words tokens;
+  for (std::string_view rest = command.syntax; rest.contains('=');) {
+    rest.remove_prefix(rest.find('=') + 1);
+    tokens.emplace_back(rest.substr(0, rest.find_first_of(" ?*(){}")));
+  }
+  return tokens;
 }
 
-class TwoStores {
+class TwoStores : Responses {
  public:
-  void apply(const kv::Command& command) {
-    PROA_ASSERT(kv::decode_command(kv::encode_command(command)).has_value());
-    index_ = next(index_);
-    const WallTime time{.unix_seconds = kStartSeconds + static_cast<std::int64_t>(index_.value)};
-    const kv::Reply reply = kv::apply(first_, command, index_, time);
-    PROA_ASSERT(kv::apply(second_, command, index_, time) == reply);
-    keep(reply);
+  TwoStores() {
+    // With some keys, short inputs reach more than the commands for absent keys.
+    for (const char* const line : {"SET a 12", "ZADD b 1 a 2 b", "XADD c 1-1 a b"})
+      run(words_of(line));
   }
 
-  void answer(const kv::Query& query) {
-    const kv::Reply reply = first_.answer(query);
-    const kv::Reply forwarded = second_.answer(kv::decode_query(kv::encode_query(query)).value());
-    PROA_ASSERT(depends_on_table(query.kind) || forwarded == reply);
-    keep(reply);
+  void run(const Words& words) {
+    const std::vector<std::string_view> args{words.begin(), words.end()};
+    const Command* const row = store_commands().find(args);
+    if (row == nullptr || row->run == nullptr || !row->takes(args.size())) return;
+    if (row->extends_to != nullptr && row->extends_to(args) > kExtendedBytesMax) return;
+    const SharedBytes batch = first_.batch_of({words});
+    PROA_ASSERT(level1::decode_command(level1::Translation::of(batch).value().entry()).has_value());
+    const Replies replies = first_.as_entry(batch);
+    PROA_ASSERT(replies.all.size() == 1);
+    second_.index = next(second_.index);
+    const Committed entry{
+        .index = second_.index, .appended_at = wall_time(first_.now), .command = batch};
+    second_.store.apply({&entry, 1}, *this);
+    keep_if_bulk(replies.bytes.joined());
   }
 
-  void restore_second() {
-    const std::string snapshot = kv::snapshot_of(second_);
-    kv::StringSource source{snapshot};
-    PROA_ASSERT(second_.restore(source).has_value());
-    PROA_ASSERT(kv::snapshot_of(second_) == kv::snapshot_of(first_));
+  void pass_a_second() { first_.pass(1000); }
+  void compare() {
+    second_.reload();
+    PROA_ASSERT(second_.digest() == first_.digest());
   }
 
-  /// A word, or the last value that was replied: RESTORE takes only what DUMP has made.
-  SharedBytes argument(std::size_t choice) const {
-    choice %= kWords.size() + 1;
-    return choice < kWords.size() ? SharedBytes::copy_of(kWords[choice]) : last_value_;
+  /// Also the last value that was replied: RESTORE takes only what DUMP has made.
+  std::string argument(std::uint8_t choice, const Words& tokens) const {
+    const std::size_t place = choice / 4;
+    if (choice % 4 == 0) return std::string{kWords[place % 3]};
+    if (choice % 4 == 1 && !tokens.empty()) return tokens[place % tokens.size()];
+    return place < kWords.size() ? std::string{kWords[place]} : last_value_;
   }
 
  private:
-  void keep(const kv::Reply& reply) {
-    const SharedBytes encoded = kv::encode_reply(reply);
-    PROA_ASSERT(encoded.size() <= kv::encoded_bytes(reply));
-    PROA_ASSERT(kv::decode_reply(encoded).value() == reply);
-    if (const auto* const value = std::get_if<SharedBytes>(&reply)) last_value_ = *value;
+  bool wanted(std::size_t) const override { return false; }
+  void set(std::size_t, std::any) override {}
+
+  void keep_if_bulk(const std::string& resp) {
+    const std::size_t begin = resp.find('\n') + 1;
+    if (resp.starts_with('$') && begin < resp.size())
+      last_value_ = resp.substr(begin, resp.size() - begin - 2);
   }
 
-  kv::Store first_;
-  kv::Store second_;
-  LogIndex index_ = {};
-  SharedBytes last_value_ = SharedBytes::copy_of("");
+  TestStore first_;
+  TestStore second_;
+  std::string last_value_ = {};
 };
 
-void run(TwoStores& stores, Arguments arguments) {
-  const ChosenCommand chosen = choose_command(arguments);
-  if (!chosen.error.empty()) return;
-  if (chosen.command->name == "ping") return stores.restore_second();
-  const auto* const parse = std::get_if<DataCommand>(&chosen.command->run);
-  if (parse == nullptr) return;
-  const DataRequest request = (*parse)(arguments);
-  if (const auto* const command = std::get_if<kv::Command>(&request)) stores.apply(*command);
-  if (const auto* const query = std::get_if<kv::Query>(&request)) stores.answer(*query);
-}
-
 void test(std::span<const std::uint8_t> input) {
+  constexpr unsigned kCountBits = 0x0F, kPasses = 0x10, kCompares = 0xF1;
   TwoStores stores;
-  const std::span<const CommandSpec> commands = all_commands();
+  const auto rows = store_commands().rows();
   while (input.size() >= 2) {
-    std::vector<SharedBytes> arguments = {
-        SharedBytes::copy_of(commands[input[0] % commands.size()].name)};
-    const std::size_t count = std::min(input[1] % (kArgumentsMax + 1), input.size() - 2);
+    const Command& row = *rows[input[0] % rows.size()];
+    if ((input[1] & kPasses) != 0) stores.pass_a_second();
+    if ((input[1] & kCompares) == kCompares) stores.compare();
+    std::string name{row.name};
+    std::ranges::replace(name, '|', ' ');
+    Words words = words_of(name);
+    const std::size_t wanted =
+        row.arity > 0 ? static_cast<std::size_t>(row.arity) - words.size() : input[1] & kCountBits;
+    const std::size_t count = std::min(wanted, input.size() - 2);
+    const Words tokens = tokens_of(row);
     for (const std::uint8_t choice : input.subspan(2, count))
-      arguments.push_back(stores.argument(choice));
+      words.push_back(stores.argument(choice, tokens));
     input = input.subspan(2 + count);
-    run(stores, arguments);
+    stores.run(words);
   }
-  stores.restore_second();
+  stores.compare();
 }
 
 }  // namespace
-}  // namespace proa::server
+}  // namespace proa::kv
 
 // NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  proa::server::test({data, size});
+  proa::kv::test({data, size});
   return 0;
 }
