@@ -26,8 +26,10 @@ class AnswerClock {
   static constexpr Duration kTimePerFurtherByte = std::chrono::microseconds{1};
   static constexpr Duration kTimePerAnswer = std::chrono::milliseconds{50};
 
-  /// The requests behind one that the cluster has executed get kTimePerAnswer more.
-  void on_executed(Instant arrived_at) { since_ = std::max(since_, arrived_at) + kTimePerAnswer; }
+  /// The requests behind those that the cluster has executed get kTimePerAnswer more for each.
+  void on_executed(Instant arrived_at, std::size_t commands) {
+    since_ = std::max(since_, arrived_at) + kTimePerAnswer * static_cast<Duration::rep>(commands);
+  }
   /// Call it soon after on_executed: no request has more than kLimit from then on.
   void limit_to(Instant now) { since_ = std::min(since_, now); }
   void restart(Instant now) { since_ = now; }

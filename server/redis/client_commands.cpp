@@ -3,25 +3,29 @@
 #include <string>
 
 #include "kv/integer.hpp"
+#include "proa/base/detail/ascii.hpp"
 #include "server/redis/client_description.hpp"
 #include "server/redis/client_name.hpp"
 #include "server/redis/error_text.hpp"
-#include "server/redis/local_commands.hpp"
-
-// CLIENT.
+#include "server/redis/server_command.hpp"
 
 namespace proa::server {
 namespace {
 
 constexpr std::int64_t kPauseMax = 1'000'000'000'000;  // milliseconds
 
-/// Words that Redis has for the type of a client. All clients here are `normal`.
-bool is_client_type(ByteView word) {
+/// Words that Redis has for the type of a client. Only `normal` and `pubsub` exist here.
+bool is_client_type(std::string_view word) {
   constexpr std::array kTypes{"normal", "master", "replica", "slave", "pubsub"};
-  return std::ranges::any_of(kTypes, [&](const char* type) { return same_word(word, type); });
+  return std::ranges::any_of(kTypes,
+                             [&](const char* type) { return equal_ignoring_case(word, type); });
 }
 
-std::string unknown_type_text(ByteView word) {
+bool has_type(const Session& client, std::string_view type) {
+  return equal_ignoring_case(type, client.is_subscribed ? "pubsub" : "normal");
+}
+
+std::string unknown_type_text(std::string_view word) {
   return "ERR Unknown client type '" + shown(word) + "'";
 }
 
@@ -30,35 +34,37 @@ struct KillFilter {
   std::optional<std::uint64_t> id = {};
   std::optional<std::string_view> address = {};
   std::optional<std::string_view> local_address = {};
-  bool is_normal = true;  ///< false: another type, which no client has
+  std::optional<std::string_view> type = {};
   bool skips_me = true;
 
   bool fits(const Session& client, const Session& me) const {
-    return is_normal && (!id || client.id == *id) && (!address || client.remote == *address) &&
+    return (!type || has_type(client, *type)) && (!id || client.id == *id) &&
+           (!address || client.remote == *address) &&
            (!local_address || client.server->address == *local_address) &&
            !(skips_me && client.id == me.id);
   }
 };
 
 /// Applies an option. Returns the error text, or an empty one.
-std::string take_kill_option(ByteView name, ByteView value, KillFilter& into) {
-  if (same_word(name, "ID")) {
-    const auto id = kv::parse_integer(text_of(value));
+std::string take_kill_option(std::string_view name, std::string_view value, KillFilter& into) {
+  if (equal_ignoring_case(name, "ID")) {
+    const auto id = kv::parse_integer(value);
     if (!id || *id < 1) return "ERR client-id should be greater than 0";
     into.id = static_cast<std::uint64_t>(*id);
-  } else if (same_word(name, "TYPE")) {
+  } else if (equal_ignoring_case(name, "TYPE")) {
     if (!is_client_type(value)) return unknown_type_text(value);
-    into.is_normal = same_word(value, "normal");
-  } else if (same_word(name, "ADDR")) {
-    into.address = text_of(value);
-  } else if (same_word(name, "LADDR")) {
-    into.local_address = text_of(value);
-  } else if (same_word(name, "USER")) {
-    if (text_of(value) != "default") {
+    into.type = value;
+  } else if (equal_ignoring_case(name, "ADDR")) {
+    into.address = value;
+  } else if (equal_ignoring_case(name, "LADDR")) {
+    into.local_address = value;
+  } else if (equal_ignoring_case(name, "USER")) {
+    if (value != "default") {
       return "ERR No such user '" + shown(value) + "'";
     }
-  } else if (same_word(name, "SKIPME") && (same_word(value, "yes") || same_word(value, "no"))) {
-    into.skips_me = same_word(value, "yes");
+  } else if (equal_ignoring_case(name, "SKIPME") &&
+             (equal_ignoring_case(value, "yes") || equal_ignoring_case(value, "no"))) {
+    into.skips_me = equal_ignoring_case(value, "yes");
   } else {
     return kSyntaxError;
   }
@@ -82,63 +88,60 @@ std::int64_t kill(Session& session, const KillFilter& filter) {
 
 void end_pause(const ServerContext& server) {
   for (const auto& [id, client] : server.clients) {
-    if (client->awaits_pause_end()) client->end_pause();
+    if (client->awaits_pause_end()) client->flush_later();
   }
 }
 
-}  // namespace
-
-void run_client_id(Session& session, Arguments) {
+void client_id(Session& session, kv::Args) {
   session.writer().integer(static_cast<std::int64_t>(session.id));
 }
 
-void run_client_getname(Session& session, Arguments) {
-  resp::ReplyWriter out = session.writer();
+void client_getname(Session& session, kv::Args) {
+  kv::ReplyWriter out = session.writer();
   session.name.empty() ? out.nil() : out.bulk(session.name);
 }
 
-void run_client_getredir(Session& session, Arguments) { session.writer().integer(-1); }
-
-void run_client_info(Session& session, Arguments) {
-  session.writer().verbatim(describe(connection_of(session)));
+void client_info(Session& session, kv::Args) {
+  session.writer().verbatim(describe(*session.connection));
 }
 
-void run_client_list(Session& session, Arguments arguments) {
-  const Arguments filter = arguments.subspan(2);
+void client_list(Session& session, kv::Args args) {
+  const kv::Args filter = args.subspan(2);
   std::vector<std::int64_t> ids;
-  bool shows_normal = true;
-  if (filter.size() == 2 && same_word(filter[0], "TYPE")) {
+  std::optional<std::string_view> type;
+  if (filter.size() == 2 && equal_ignoring_case(filter[0], "TYPE")) {
     if (!is_client_type(filter[1])) return session.writer().error(unknown_type_text(filter[1]));
-    shows_normal = same_word(filter[1], "normal");
-  } else if (filter.size() >= 2 && same_word(filter[0], "ID")) {
-    for (const SharedBytes& word : filter.subspan(1)) {
-      const auto id = kv::parse_integer(text_of(word));
+    type = filter[1];
+  } else if (filter.size() >= 2 && equal_ignoring_case(filter[0], "ID")) {
+    for (const std::string_view word : filter.subspan(1)) {
+      const auto id = kv::parse_integer(word);
       if (!id) return session.writer().error("ERR Invalid client ID");
       ids.push_back(*id);
     }
     std::ranges::sort(ids);
   } else if (!filter.empty()) {
-    return session.writer().error(kSyntaxError);
+    return session.writer().syntax_error();
   }
   std::string text;
   for (const auto& [id, client] : session.server->clients) {
-    const bool is_wanted =
-        ids.empty() ? shows_normal : std::ranges::binary_search(ids, static_cast<std::int64_t>(id));
+    const bool is_wanted = ids.empty()
+                               ? !type || has_type(client->session(), *type)
+                               : std::ranges::binary_search(ids, static_cast<std::int64_t>(id));
     if (is_wanted) text += describe(*client);
   }
   session.writer().verbatim(text);
 }
 
-void run_client_kill(Session& session, Arguments arguments) {
+void client_kill(Session& session, kv::Args args) {
   KillFilter filter;
-  if (arguments.size() == 3) {  // the old form: the address alone
-    filter.address = text_of(arguments[2]);
+  if (args.size() == 3) {  // the old form: the address alone
+    filter.address = args[2];
     filter.skips_me = false;
     const bool found = kill(session, filter) > 0;
-    return found ? session.writer().simple("OK") : session.writer().error("ERR No such client");
+    return found ? session.writer().ok() : session.writer().error("ERR No such client");
   }
-  const Arguments options = arguments.subspan(2);
-  if (options.size() % 2 != 0) return session.writer().error(kSyntaxError);
+  const kv::Args options = args.subspan(2);
+  if (options.size() % 2 != 0) return session.writer().syntax_error();
   for (std::size_t at = 0; at < options.size(); at += 2) {
     const std::string error = take_kill_option(options[at], options[at + 1], filter);
     if (!error.empty()) return session.writer().error(error);
@@ -146,20 +149,20 @@ void run_client_kill(Session& session, Arguments arguments) {
   session.writer().integer(kill(session, filter));
 }
 
-void run_client_on_off(Session& session, Arguments arguments) {
-  const bool is_valid = same_word(arguments[2], "on") || same_word(arguments[2], "off");
-  is_valid ? session.writer().simple("OK") : session.writer().error(kSyntaxError);
+void client_on_off(Session& session, kv::Args args) {
+  const bool is_valid = equal_ignoring_case(args[2], "on") || equal_ignoring_case(args[2], "off");
+  is_valid ? session.writer().ok() : session.writer().syntax_error();
 }
 
-void run_client_pause(Session& session, Arguments arguments) {
-  const auto timeout = kv::parse_integer(text_of(arguments[2]));
+void client_pause(Session& session, kv::Args args) {
+  const auto timeout = kv::parse_integer(args[2]);
   if (!timeout || *timeout > kPauseMax) {
     return session.writer().error("ERR timeout is not an integer or out of range");
   }
   if (*timeout < 0) return session.writer().error("ERR timeout is negative");
-  const bool only_writes = arguments.size() > 3 && same_word(arguments[3], "WRITE");
-  if (arguments.size() > 4 ||
-      (arguments.size() == 4 && !only_writes && !same_word(arguments[3], "ALL"))) {
+  const bool only_writes = args.size() > 3 && equal_ignoring_case(args[3], "WRITE");
+  if (args.size() > 4 ||
+      (args.size() == 4 && !only_writes && !equal_ignoring_case(args[3], "ALL"))) {
     return session.writer().error("ERR CLIENT PAUSE mode must be WRITE or ALL");
   }
   const std::shared_ptr<ServerContext>& server = session.server;
@@ -175,60 +178,165 @@ void run_client_pause(Session& session, Arguments arguments) {
   pause.timer = server->runtime->start_timer(pause.until, [weak = std::weak_ptr{server}] {
     if (const auto open = weak.lock()) end_pause(*open);
   });
-  session.writer().simple("OK");
+  session.writer().ok();
 }
 
-void run_client_unpause(Session& session, Arguments) {
+void client_unpause(Session& session, kv::Args) {
   session.server->runtime->cancel_timer(session.server->pause.timer);
   session.server->pause = {};
   end_pause(*session.server);
-  session.writer().simple("OK");
+  session.writer().ok();
 }
 
 // The reply to ON is sent, those to OFF and SKIP are not.
-void run_client_reply(Session& session, Arguments arguments) {
-  if (same_word(arguments[2], "ON")) {
+void client_reply(Session& session, kv::Args args) {
+  if (equal_ignoring_case(args[2], "ON")) {
     session.replies = ReplyMode::on;
-    return session.writer().simple("OK");
+    return session.writer().ok();
   }
-  if (same_word(arguments[2], "OFF")) {
+  if (equal_ignoring_case(args[2], "OFF")) {
     session.replies = ReplyMode::off;
-  } else if (same_word(arguments[2], "SKIP")) {
+  } else if (equal_ignoring_case(args[2], "SKIP")) {
     if (session.replies != ReplyMode::off) session.replies = ReplyMode::skip_next;
   } else {
-    session.writer().error(kSyntaxError);
+    session.writer().syntax_error();
   }
 }
 
-void run_client_setname(Session& session, Arguments arguments) {
-  if (const auto why = client_name_error(arguments[2])) return session.writer().error(*why);
-  session.name = text_of(arguments[2]);
-  session.writer().simple("OK");
+void client_setname(Session& session, kv::Args args) {
+  if (const auto why = client_name_error(args[2])) return session.writer().error(*why);
+  session.name = args[2];
+  session.writer().ok();
 }
 
-void run_client_setinfo(Session& session, Arguments arguments) {
-  const std::string attribute = shown(arguments[2]);
-  std::string* const into = same_word(arguments[2], "lib-name")  ? &session.library_name
-                            : same_word(arguments[2], "lib-ver") ? &session.library_version
-                                                                 : nullptr;
+void client_setinfo(Session& session, kv::Args args) {
+  const std::string attribute = shown(args[2]);
+  std::string* const into = equal_ignoring_case(args[2], "lib-name")  ? &session.library_name
+                            : equal_ignoring_case(args[2], "lib-ver") ? &session.library_version
+                                                                      : nullptr;
   if (into == nullptr) return session.writer().error("ERR Unrecognized option '" + attribute + "'");
-  if (client_name_error(arguments[3])) {
+  if (client_name_error(args[3])) {
     return session.writer().error("ERR " + attribute +
                                   " cannot contain spaces, newlines or special characters.");
   }
-  *into = text_of(arguments[3]);
-  session.writer().simple("OK");
+  *into = args[3];
+  session.writer().ok();
 }
 
-void run_client_unblock(Session& session, Arguments arguments) {
-  if (!kv::parse_integer(text_of(arguments[2]))) return session.writer().error(kNoInteger);
-  const bool is_valid = arguments.size() == 3 ||
-                        (arguments.size() == 4 &&
-                         (same_word(arguments[3], "TIMEOUT") || same_word(arguments[3], "ERROR")));
-  if (!is_valid) {
-    return session.writer().error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
-  }
-  session.writer().integer(0);
-}
+constexpr auto kClientCommands = std::to_array<ServerCommand>({
+    {{.name = "client",
+      .arity = -2,
+      .group = kv::Group::connection,
+      .since = "2.4.0",
+      .summary = "Tells about connections and changes them."}},
+    {{.name = "client|getname",
+      .arity = 2,
+      .flags = kAnyTime | kv::kNoScript,
+      .group = kv::Group::connection,
+      .since = "2.6.9",
+      .summary = "Returns the name of the connection."},
+     client_getname},
+    help_row("client|help", kv::Group::connection, "5.0.0"),
+    {{.name = "client|id",
+      .arity = 2,
+      .flags = kAnyTime | kv::kNoScript,
+      .group = kv::Group::connection,
+      .since = "5.0.0",
+      .summary = "Returns the number of the connection."},
+     client_id},
+    {{.name = "client|info",
+      .arity = 2,
+      .flags = kAnyTime | kv::kNoScript,
+      .group = kv::Group::connection,
+      .since = "6.2.0",
+      .summary = "Describes the connection.",
+      .tips = "nondeterministic_output"},
+     client_info},
+    {{.name = "client|kill",
+      .arity = -3,
+      .flags = kForAdmins,
+      .group = kv::Group::connection,
+      .since = "2.4.0",
+      .syntax = "filter{ip:port:string new-format*{client-id:integer=ID? "
+                "normal_master_slave_pubsub=TYPE?{normal=NORMAL master=MASTER slave=SLAVE "
+                "replica=REPLICA pubsub=PUBSUB} username:string=USER? ip:port:string=ADDR? "
+                "ip:port:string=LADDR? yes/no:string=SKIPME?}}",
+      .summary =
+          "Ends the connection of an address, or those that fit ID, ADDR, LADDR, TYPE and USER."},
+     client_kill,
+     kSlow},
+    {{.name = "client|list",
+      .arity = -2,
+      .flags = kForAdmins,
+      .group = kv::Group::connection,
+      .since = "2.4.0",
+      .syntax = "normal_master_replica_pubsub=TYPE?{normal=NORMAL master=MASTER replica=REPLICA "
+                "pubsub=PUBSUB} id=ID?(client-id:integer*)",
+      .summary = "Describes all connections, or those of TYPE or ID.",
+      .tips = "nondeterministic_output"},
+     client_list,
+     kSlow},
+    {{.name = "client|no-evict",
+      .arity = 3,
+      .flags = kForAdmins,
+      .group = kv::Group::connection,
+      .since = "7.0.0",
+      .syntax = "enabled{on=ON off=OFF}",
+      .summary = "Has no effect."},
+     client_on_off},
+    {{.name = "client|no-touch",
+      .arity = 3,
+      .flags = kAnyTime | kv::kNoScript,
+      .group = kv::Group::connection,
+      .since = "7.2.0",
+      .syntax = "enabled{on=ON off=OFF}",
+      .summary = "Has no effect."},
+     client_on_off},
+    {{.name = "client|pause",
+      .arity = -3,
+      .flags = kForAdmins,
+      .group = kv::Group::connection,
+      .since = "2.9.50",
+      .syntax = "timeout:integer mode?{write=WRITE all=ALL}",
+      .summary = "Delays all commands, or only WRITE commands."},
+     client_pause,
+     kSlow},
+    {{.name = "client|reply",
+      .arity = 3,
+      .flags = kAnyTime | kv::kNoScript,
+      .group = kv::Group::connection,
+      .since = "3.2.0",
+      .syntax = "on_off_skip{on=ON off=OFF skip=SKIP}",
+      .summary = "Chooses whether replies are sent: ON, OFF, SKIP."},
+     client_reply},
+    {{.name = "client|setinfo",
+      .arity = 4,
+      .flags = kAnyTime | kv::kNoScript,
+      .group = kv::Group::connection,
+      .since = "7.2.0",
+      .syntax = "attribute{libname:string=LIB-NAME libver:string=LIB-VER}",
+      .summary = "Stores the name or version of the library."},
+     client_setinfo},
+    {{.name = "client|setname",
+      .arity = 3,
+      .flags = kAnyTime | kv::kNoScript,
+      .group = kv::Group::connection,
+      .since = "2.6.9",
+      .syntax = "connection-name",
+      .summary = "Names the connection."},
+     client_setname},
+    {{.name = "client|unpause",
+      .arity = 2,
+      .flags = kForAdmins,
+      .group = kv::Group::connection,
+      .since = "6.2.0",
+      .summary = "Ends CLIENT PAUSE."},
+     client_unpause,
+     kSlow},
+});
+
+}  // namespace
+
+std::span<const ServerCommand> client_commands() { return kClientCommands; }
 
 }  // namespace proa::server

@@ -1,7 +1,5 @@
 #include "server/redis/client_description.hpp"
 
-#include "proa/base/assert.hpp"
-
 namespace proa::server {
 namespace {
 
@@ -28,6 +26,7 @@ std::int64_t seconds(Duration span) {
 std::string flags_of(const ClientConnection& client) {
   std::string flags;
   if (client.is_finishing()) flags += 'c';
+  if (client.session().is_subscribed) flags += 'P';
   if (client.session().transaction) flags += 'x';
   return flags.empty() ? "N" : flags;
 }
@@ -47,7 +46,8 @@ std::string describe(const ClientConnection& client) {
   fields.add("age", seconds(now - session.began_at));
   fields.add("idle", seconds(now - session.active_at));
   fields.add("flags", flags_of(client));
-  for (const char* const none : {"db", "sub", "psub", "ssub"})
+  fields.add("db", std::size_t{session.database});
+  for (const char* const none : {"sub", "psub", "ssub"})
     fields.add(none, std::int64_t{0});
   fields.add("multi", session.transaction
                           ? static_cast<std::int64_t>(session.transaction->commands.size())
@@ -68,12 +68,6 @@ std::string describe(const ClientConnection& client) {
   fields.add("lib-name", session.library_name);
   fields.add("lib-ver", session.library_version);
   return std::move(fields).line();
-}
-
-const ClientConnection& connection_of(const Session& session) {
-  const auto found = session.server->clients.find(session.id);
-  PROA_ASSERT(found != session.server->clients.end());
-  return *found->second;
 }
 
 }  // namespace proa::server

@@ -10,7 +10,4 @@ namespace proa::server {
 /// A line of CLIENT LIST, as Redis has it.
 std::string describe(const ClientConnection& client);
 
-/// The connection for which this session runs a command.
-const ClientConnection& connection_of(const Session& session);
-
 }  // namespace proa::server

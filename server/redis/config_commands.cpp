@@ -1,13 +1,12 @@
+#include <array>
 #include <map>
 #include <string>
 
+#include "kv/limits.hpp"
 #include "kv/pattern.hpp"
 #include "proa/base/detail/ascii.hpp"
-#include "server/redis/error_text.hpp"
-#include "server/redis/local_commands.hpp"
+#include "server/redis/server_command.hpp"
 #include "server/redis/session.hpp"
-
-// CONFIG.
 
 namespace proa::server {
 namespace {
@@ -23,40 +22,36 @@ Settings settings(const ServerContext& server) {
   const RedisServerOptions& options = server.options;
   const auto timeout = std::chrono::ceil<std::chrono::seconds>(options.idle_max).count();
   const auto [host, port] = parts_of(server.address);
-  return {{"appendfsync", "always"},
-          {"appendonly", "yes"},
-          {"bind", host},
-          {"client-query-buffer-limit", std::to_string(options.request.request_bytes)},
-          {"cluster-enabled", "no"},
-          {"databases", "1"},
-          {"latency-monitor-threshold", "0"},
-          {"latency-tracking", "no"},
-          {"maxclients", std::to_string(options.clients_max)},
-          {"maxmemory", std::to_string(options.memory_max)},
-          {"maxmemory-policy", "noeviction"},
-          {"notify-keyspace-events", ""},
-          {"port", std::to_string(port)},
-          {"proto-max-bulk-len", std::to_string(options.request.argument_bytes)},
-          {"replica-read-only", "no"},
-          {"replica-serve-stale-data", "no"},
-          {"requirepass", ""},
-          {"save", ""},
-          {"slave-read-only", "no"},
-          {"slave-serve-stale-data", "no"},
-          {"slowlog-log-slower-than", "-1"},
-          {"slowlog-max-len", "0"},
-          {"timeout", std::to_string(timeout)}};
+  Settings all = server.replica->settings()->shown();
+  all.insert({{"appendfsync", "always"},
+              {"appendonly", "yes"},
+              {"bind", host},
+              {"client-query-buffer-limit", std::to_string(options.request.request_bytes)},
+              {"cluster-enabled", "no"},
+              {"databases", std::to_string(kv::kDatabases)},
+              {"latency-monitor-threshold", "0"},
+              {"latency-tracking", "no"},
+              {"maxclients", std::to_string(options.clients_max)},
+              {"maxmemory", std::to_string(options.memory_max)},
+              {"port", std::to_string(port)},
+              {"proto-max-bulk-len", std::to_string(options.request.argument_bytes)},
+              {"replica-read-only", "no"},
+              {"replica-serve-stale-data", "no"},
+              {"requirepass", ""},
+              {"save", ""},
+              {"slave-read-only", "no"},
+              {"slave-serve-stale-data", "no"},
+              {"timeout", std::to_string(timeout)}});
+  return all;
 }
 
-}  // namespace
-
-void run_config_get(Session& session, Arguments arguments) {
+void config_get(Session& session, kv::Args args) {
   Settings others = settings(*session.server);
   Settings found;
   std::size_t steps_left = kMatchStepsMax;
-  for (const SharedBytes& argument : arguments.subspan(2)) {
+  for (const std::string_view argument : args.subspan(2)) {
     if (argument.size() > kConfigPatternBytesMax) continue;
-    const std::string pattern = to_lower(text_of(argument));
+    const std::string pattern = to_lower(argument);
     for (auto next = others.begin(); next != others.end();) {
       const auto setting = next++;
       if (kv::matches(pattern, setting->first, steps_left)) found.insert(others.extract(setting));
@@ -65,7 +60,7 @@ void run_config_get(Session& session, Arguments arguments) {
     return session.writer().error(
         "ERR CONFIG GET takes too long with these patterns; send fewer, or use CONFIG GET *");
   }
-  resp::ReplyWriter out = session.writer();
+  kv::ReplyWriter out = session.writer();
   out.map(found.size());
   for (const auto& [name, value] : found) {
     out.bulk(name);
@@ -73,25 +68,52 @@ void run_config_get(Session& session, Arguments arguments) {
   }
 }
 
-void run_config_set(Session& session, Arguments arguments) {
-  const std::string name = to_lower(shown(arguments[2]));
-  if (!settings(*session.server).contains(name)) {
-    return session.writer().error("ERR Unknown option or number of arguments for CONFIG SET - '" +
-                                  name + "'");
-  }
-  session.writer().error(
-      "ERR CONFIG SET is not supported: change the settings file and restart the server");
-}
-
-void run_config_rewrite(Session& session, Arguments) {
+void config_rewrite(Session& session, kv::Args) {
   session.writer().error(
       "ERR CONFIG REWRITE is not supported: this server does not change its "
       "settings file");
 }
 
-void run_config_resetstat(Session& session, Arguments) {
+void config_resetstat(Session& session, kv::Args) {
   session.server->counters = {.before = session.server->replica->status()};
-  session.writer().simple("OK");
+  session.writer().ok();
 }
+
+constexpr auto kConfigCommands = std::to_array<ServerCommand>({
+    {{.name = "config",
+      .arity = -2,
+      .group = kv::Group::server,
+      .since = "2.0.0",
+      .summary = "Tells settings of this server."}},
+    {{.name = "config|get",
+      .arity = -3,
+      .flags = kForAdmins,
+      .group = kv::Group::server,
+      .since = "2.0.0",
+      .syntax = "parameter*",
+      .summary = "Returns the settings that match the patterns."},
+     config_get,
+     kAlone | kSlow},
+    help_row("config|help", kv::Group::server, "5.0.0"),
+    {{.name = "config|resetstat",
+      .arity = 2,
+      .flags = kForAdmins,
+      .group = kv::Group::server,
+      .since = "2.0.0",
+      .summary = "Sets the counters of INFO to 0."},
+     config_resetstat,
+     kAlone},
+    {{.name = "config|rewrite",
+      .arity = 2,
+      .flags = kForAdmins,
+      .group = kv::Group::server,
+      .since = "2.8.0",
+      .summary = "Is refused."},
+     config_rewrite},
+});
+
+}  // namespace
+
+std::span<const ServerCommand> config_commands() { return kConfigCommands; }
 
 }  // namespace proa::server

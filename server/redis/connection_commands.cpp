@@ -1,16 +1,15 @@
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "kv/integer.hpp"
+#include "proa/base/detail/ascii.hpp"
 #include "server/redis/client_name.hpp"
-#include "server/redis/command_table.hpp"
 #include "server/redis/error_text.hpp"
-#include "server/redis/local_commands.hpp"
+#include "server/redis/server_command.hpp"
 #include "server/redis/session.hpp"
-
-// Local commands about the connection.
 
 namespace proa::server {
 namespace {
@@ -21,12 +20,12 @@ const char* role_word(const ReplicaStatus& status) {
 
 void answer_hello(Session& session) {
   const ReplicaStatus status = session.server->replica->status();
-  resp::ReplyWriter out = session.writer();
+  kv::ReplyWriter out = session.writer();
   out.map(7);
   out.bulk("server");
   out.bulk("redis");
   out.bulk("version");
-  out.bulk("7.2.4");
+  out.bulk(kRedisVersion);
   out.bulk("proto");
   out.integer(static_cast<std::int64_t>(session.protocol));
   out.bulk("id");
@@ -40,8 +39,8 @@ void answer_hello(Session& session) {
 }
 
 /// False: it replied an error. A client that has logged in before stays so.
-bool log_in(Session& session, std::string_view user, ByteView password) {
-  if (!session.server->options.access.accepts(user, text_of(password))) {
+bool log_in(Session& session, std::string_view user, std::string_view password) {
+  if (!session.server->options.access.accepts(user, password)) {
     session.writer().error("WRONGPASS invalid username-password pair or user is disabled.");
     return false;
   }
@@ -50,108 +49,174 @@ bool log_in(Session& session, std::string_view user, ByteView password) {
 }
 
 struct HelloOptions {
-  Arguments login = {};  ///< user and password
-  const SharedBytes* name = nullptr;
+  kv::Args login = {};  ///< user and password
+  std::optional<std::string_view> name = {};
 };
 
 /// Nothing: it replied an error.
-std::optional<HelloOptions> hello_options(Session& session, Arguments arguments) {
+std::optional<HelloOptions> hello_options(Session& session, kv::Args args) {
   HelloOptions options;
-  for (std::size_t at = 2; at < arguments.size();) {
-    const std::size_t left = arguments.size() - at;
-    if (same_word(arguments[at], "AUTH") && left >= 3) {
-      options.login = arguments.subspan(at + 1, 2);
+  for (std::size_t at = 2; at < args.size();) {
+    const std::size_t left = args.size() - at;
+    if (equal_ignoring_case(args[at], "AUTH") && left >= 3) {
+      options.login = args.subspan(at + 1, 2);
       at += 3;
-    } else if (same_word(arguments[at], "SETNAME") && left >= 2) {
-      options.name = &arguments[at + 1];
+    } else if (equal_ignoring_case(args[at], "SETNAME") && left >= 2) {
+      options.name = args[at + 1];
       if (const auto why = client_name_error(*options.name)) {
         session.writer().error(*why);
         return std::nullopt;
       }
       at += 2;
     } else {
-      session.writer().error("ERR Syntax error in HELLO option '" + shown(arguments[at]) + "'");
+      session.writer().error("ERR Syntax error in HELLO option '" + shown(args[at]) + "'");
       return std::nullopt;
     }
   }
   return options;
 }
 
-}  // namespace
-
-void run_auth(Session& session, Arguments arguments) {
-  if (arguments.size() > 3) return session.writer().error(kSyntaxError);
-  if (arguments.size() == 2 && !session.server->options.access.needs_password()) {
+void auth(Session& session, kv::Args args) {
+  if (args.size() > 3) return session.writer().syntax_error();
+  if (args.size() == 2 && !session.server->options.access.needs_password()) {
     return session.writer().error(
         "ERR AUTH <password> called without any password configured for the default user. Are you "
         "sure your configuration is correct?");
   }
-  const std::string_view user = arguments.size() == 3 ? text_of(arguments[1]) : "default";
-  if (log_in(session, user, arguments.back())) session.writer().simple("OK");
+  const std::string_view user = args.size() == 3 ? args[1] : "default";
+  if (log_in(session, user, args.back())) session.writer().ok();
 }
 
-void run_echo(Session& session, Arguments arguments) {
-  session.writer().bulk(text_of(arguments[1]));
-}
+void echo(Session& session, kv::Args args) { session.writer().bulk(args[1]); }
 
-void run_ping(Session& session, Arguments arguments) {
-  if (arguments.size() > 2) return session.writer().error(wrong_arity_text("ping"));
-  if (arguments.size() == 2) return session.writer().bulk(text_of(arguments[1]));
+void ping(Session& session, kv::Args args) {
+  if (args.size() > 2) return session.writer().wrong_arity("ping");
+  if (session.takes_only_subscriptions()) {
+    kv::ReplyWriter out = session.writer();
+    out.array(2);
+    out.bulk("pong");
+    return out.bulk(args.size() == 2 ? args[1] : "");
+  }
+  if (args.size() == 2) return session.writer().bulk(args[1]);
   session.writer().simple("PONG");
 }
 
-void run_quit(Session& session, Arguments) {
+void quit(Session& session, kv::Args) {
   session.quits = true;
-  session.writer().simple("OK");
+  session.writer().ok();
 }
 
-void run_reset(Session& session, Arguments) {
-  session.protocol = resp::Protocol::resp2;
+void reset(Session& session, kv::Args) {
+  session.protocol = kv::Protocol::resp2;
   session.needs_login = session.server->options.access.needs_password();
   session.name.clear();
-  session.transaction.reset();
-  session.forget_watched();
+  session.database = 0;
+  session.end_transaction();
   session.replies = ReplyMode::on;
+  for (const auto& observer : session.server->observers)
+    observer->on_reset(session);
   session.writer().simple("RESET");
 }
 
-void run_select(Session& session, Arguments arguments) {
-  const auto number = kv::parse_integer(text_of(arguments[1]));
-  if (!number) return session.writer().error(kNoInteger);
-  if (*number != 0) return session.writer().error("ERR DB index is out of range");
-  session.writer().simple("OK");
+void select_database(Session& session, kv::Args args) {
+  if (!kv::parse_integer(args[1])) return session.writer().not_an_integer();
+  const auto database = database_named(args[1]);
+  if (!database) return session.writer().error("ERR DB index is out of range");
+  session.database = *database;
+  session.writer().ok();
 }
 
-void run_hello(Session& session, Arguments arguments) {
-  resp::Protocol wanted = session.protocol;
-  if (arguments.size() > 1) {
-    const auto version = kv::parse_integer(text_of(arguments[1]));
+void hello(Session& session, kv::Args args) {
+  kv::Protocol wanted = session.protocol;
+  if (args.size() > 1) {
+    const auto version = kv::parse_integer(args[1]);
     if (!version) {
       return session.writer().error("ERR Protocol version is not an integer or out of range");
     }
     if (*version != 2 && *version != 3) {
       return session.writer().error("NOPROTO unsupported protocol version");
     }
-    wanted = static_cast<resp::Protocol>(*version);
+    wanted = static_cast<kv::Protocol>(*version);
   }
-  const std::optional<HelloOptions> options = hello_options(session, arguments);
+  const std::optional<HelloOptions> options = hello_options(session, args);
   if (!options) return;
-  const Arguments login = options->login;
-  if (!login.empty() && !log_in(session, text_of(login[0]), login[1])) return;
+  const kv::Args login = options->login;
+  if (!login.empty() && !log_in(session, login[0], login[1])) return;
   if (session.needs_login) {
     return session.writer().error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
         "<proto> AUTH <user> <pass> option can be used to authenticate the client and select the "
         "RESP protocol version at the same time");
   }
-  if (options->name != nullptr) session.name = text_of(*options->name);
+  if (options->name) session.name = *options->name;
   session.protocol = wanted;
   answer_hello(session);
 }
 
-void run_unwatch(Session& session, Arguments) {
-  session.forget_watched();
-  session.writer().simple("OK");
-}
+constexpr auto kConnectionCommands = std::to_array<ServerCommand>({
+    {{.name = "auth",
+      .arity = -2,
+      .flags = kAnyTime | kv::kNoScript | kv::kFast | kv::kNoAuth | kv::kAllowBusy,
+      .group = kv::Group::connection,
+      .since = "1.0.0",
+      .syntax = "username? password",
+      .summary = "Authenticates the connection."},
+     auth},
+    {{.name = "echo",
+      .arity = 2,
+      .flags = kAnyTime | kv::kFast,
+      .group = kv::Group::connection,
+      .since = "1.0.0",
+      .syntax = "message",
+      .summary = "Returns the given string."},
+     echo},
+    {{.name = "hello",
+      .arity = -1,
+      .flags = kAnyTime | kv::kNoScript | kv::kFast | kv::kNoAuth | kv::kAllowBusy,
+      .group = kv::Group::connection,
+      .since = "6.0.0",
+      .syntax = "arguments?(protover:integer username_password=AUTH?(username password) "
+                "clientname:string=SETNAME?)",
+      .summary = "Chooses the protocol of the connection."},
+     hello},
+    {{.name = "ping",
+      .arity = -1,
+      .flags = kv::kFast,
+      .group = kv::Group::connection,
+      .since = "1.0.0",
+      .syntax = "message?",
+      .summary = "Returns PONG, or the given string.",
+      .tips = "request_policy:all_shards response_policy:all_succeeded"},
+     ping,
+     kWhileSubscribed},
+    {{.name = "quit",
+      .arity = -1,
+      .flags = kAnyTime | kv::kNoScript | kv::kFast | kv::kNoAuth | kv::kAllowBusy,
+      .group = kv::Group::connection,
+      .since = "1.0.0",
+      .summary = "Closes the connection."},
+     quit,
+     kNotQueued | kWhileSubscribed},
+    {{.name = "reset",
+      .arity = 1,
+      .flags = kAnyTime | kv::kNoScript | kv::kFast | kv::kNoAuth | kv::kAllowBusy,
+      .group = kv::Group::connection,
+      .since = "6.2.0",
+      .summary = "Makes the connection as new."},
+     reset,
+     kNotQueued | kWhileSubscribed | kAlone},
+    {{.name = "select",
+      .arity = 2,
+      .flags = kAnyTime | kv::kFast,
+      .group = kv::Group::connection,
+      .since = "1.0.0",
+      .syntax = "index:integer",
+      .summary = "Chooses the database of the connection."},
+     select_database},
+});
+
+}  // namespace
+
+std::span<const ServerCommand> connection_commands() { return kConnectionCommands; }
 
 }  // namespace proa::server

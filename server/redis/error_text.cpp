@@ -45,6 +45,11 @@ std::string error_text_of_read(const Error& error) {
   return text_of_refusal(error);
 }
 
+std::string error_text_of_exec(std::string_view error_text) {
+  return "EXECABORT Transaction discarded because of: " +
+         std::string{error_text.substr(error_text.starts_with("ERR ") ? 4 : 0)};
+}
+
 bool asks_to_repeat(std::string_view error_text) {
   return error_text.starts_with("CLUSTERDOWN ") || error_text.starts_with("TRYAGAIN ");
 }

@@ -4,18 +4,17 @@
 #include <string>
 #include <string_view>
 
-#include "proa/base/bytes.hpp"
 #include "proa/base/error.hpp"
 
 namespace proa::server {
 
 inline constexpr const char* kSyntaxError = "ERR syntax error";
-inline constexpr const char* kNoInteger = "ERR value is not an integer or out of range";
+inline constexpr const char* kNotInTransaction = "ERR Command not allowed inside a transaction";
 
 /// The beginning of what a client sent, for an error text.
 inline constexpr std::size_t kShownBytesMax = 128;
-inline std::string shown(ByteView word) {
-  return std::string{text_of(word).substr(0, kShownBytesMax)};
+inline std::string shown(std::string_view word) {
+  return std::string{word.substr(0, kShownBytesMax)};
 }
 
 /// The error reply for a failed write. Clients decide by its first word. CLUSTERDOWN, TRYAGAIN and
@@ -23,6 +22,8 @@ inline std::string shown(ByteView word) {
 std::string error_text_of_write(const Error& error);
 /// The same for a read, which can always be repeated.
 std::string error_text_of_read(const Error& error);
+/// For an EXEC that is refused with this error.
+std::string error_text_of_exec(std::string_view error_text);
 
 /// Whether some client libraries repeat a command by themselves after this error.
 bool asks_to_repeat(std::string_view error_text);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -20,6 +21,9 @@ class LongWork : public std::enable_shared_from_this<LongWork> {
  public:
   /// While connections wait, a resumed one begins no step after so long.
   static constexpr Duration kShare = std::chrono::microseconds{200};
+  // A connection with less at a time never waits.
+  static constexpr std::size_t kRequestBytes = std::size_t{1} << 10;
+  static constexpr std::size_t kReplyBytes = std::size_t{32} << 10;
 
   /// Each turn has one step at least, also if `per_turn` is 0.
   LongWork(std::shared_ptr<Runtime> runtime, Duration per_turn)

@@ -36,7 +36,7 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     stopping_ = true;
     stopped_ = std::move(stopped);
     for (const auto& [id, connection] : context_->clients)
-      connection->finish();
+      connection->drain();
     if (context_->clients.empty()) report_stopped();
   }
 
@@ -96,7 +96,8 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     const Instant now = context_->runtime->now();
     Instant next = now + idle_max;
     for (const auto& [id, connection] : context_->clients) {
-      const bool is_waiting = connection->awaits_answer() || connection->awaits_pause_end();
+      const bool is_waiting = connection->awaits_answer() || connection->awaits_pause_end() ||
+                              connection->session().is_subscribed;
       if (is_waiting) continue;
       connection->notice_slow_reading();
       const Instant due = connection->session().active_at + idle_max;

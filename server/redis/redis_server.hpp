@@ -22,7 +22,7 @@ class RedisServer {
   Result<void> start();
   /// Sends later requests to another replica.
   void set_replica(std::shared_ptr<Replica> replica);
-  /// Accepts no more clients and requests, answers the accepted requests and closes every
+  /// Accepts no more clients and requests, answers those that have arrived and closes every
   /// connection; then `stopped` runs, on the loop. Answering first matters: a client that loses its
   /// connection before the reply repeats the write. A large request or a slow reader takes long, so
   /// the caller needs a time limit.

@@ -27,10 +27,10 @@ std::optional<std::int64_t> number_in(std::string_view line) {
 
 }  // namespace
 
-Result<std::optional<Request>> RequestParser::next(const SharedBytes& unread) {
+Result<std::optional<Request>> RequestParser::next(ByteView unread) {
   if (unread.empty()) return std::nullopt;
   if (!refusal_.empty()) return skip(unread);
-  return unread.data()[0] == std::byte{'*'} ? array(unread) : inline_command(unread);
+  return unread[0] == std::byte{'*'} ? array(unread) : inline_command(unread);
 }
 
 /// The line at at_, without its end. std::nullopt: it is not complete.
@@ -51,18 +51,20 @@ Result<std::optional<std::string_view>> RequestParser::line(ByteView unread, con
   return text;
 }
 
-RequestParser::Outcome RequestParser::inline_command(const SharedBytes& unread) {
+RequestParser::Outcome RequestParser::inline_command(ByteView unread) {
   PROA_TRY(const auto text, line(unread, "too big inline request"));
   if (!text) return std::nullopt;
   auto words = split_words(*text);
   if (!words) return malformed("unbalanced quotes in request");
   Request request = finish(unread);
-  for (std::string& word : *words)
-    request.arguments.push_back(SharedBytes::take(std::move(word)));
+  auto owner = std::make_shared<const std::vector<std::string>>(*std::move(words));
+  views_.assign(owner->begin(), owner->end());
+  request.arguments = views_;
+  request.owner = std::move(owner);
   return request;
 }
 
-RequestParser::Outcome RequestParser::array(const SharedBytes& unread) {
+RequestParser::Outcome RequestParser::array(ByteView unread) {
   PROA_TRY(const bool counted, read_count(unread));
   if (!counted) return std::nullopt;
   while (arguments_.size() < *count_) {
@@ -181,13 +183,18 @@ RequestParser::Outcome RequestParser::skip(ByteView unread) {
   return request;
 }
 
-Request RequestParser::finish(const SharedBytes& unread) {
-  Request request{.bytes = at_};
-  request.arguments.reserve(arguments_.size());
+Request RequestParser::finish(ByteView unread) {
+  views_.clear();
   for (const Piece& piece : arguments_)
-    request.arguments.push_back(unread.slice(piece.offset, piece.bytes));
+    views_.push_back(text_of(unread.subspan(piece.offset, piece.bytes)));
+  Request request{.bytes = at_, .arguments = views_};
   reset();
   return request;
+}
+
+void RequestParser::shrink() {
+  views_.clear();
+  if (views_.capacity() > kKeptArgumentsMax) views_.shrink_to_fit();
 }
 
 void RequestParser::reset() {

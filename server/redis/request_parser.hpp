@@ -1,8 +1,11 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "proa/base/bytes.hpp"
@@ -23,9 +26,11 @@ struct RequestLimits {
 struct Request {
   std::size_t bytes = 0;  ///< its length in the input
   /// Empty: an empty line or a piece of a skipped request, which get no reply.
-  std::vector<SharedBytes> arguments = {};
-  std::string refusal = {};  ///< the error for a request that was skipped
-  bool skips_watch = false;  ///< that request was a WATCH
+  /// The span is valid until the parser is used again.
+  std::span<const std::string_view> arguments = {};
+  std::shared_ptr<const void> owner = {};  ///< of arguments that do not point into the input
+  std::string refusal = {};                ///< the error for a request that was skipped
+  bool skips_watch = false;                ///< that request was a WATCH
 };
 
 /// Parses the requests of a client: arrays of bulk strings, or lines of words with Redis's quoting
@@ -39,7 +44,7 @@ class RequestParser {
   /// too large is returned in pieces without arguments; the last piece has the refusal.
   /// std::nullopt: more bytes are needed. The next call must pass the same bytes and more; they may
   /// have moved in memory. Errors: protocol_error, with Redis's text for the client.
-  Result<std::optional<Request>> next(const SharedBytes& unread);
+  Result<std::optional<Request>> next(ByteView unread);
   /// The last result was a piece of a request that is too large; more pieces follow.
   bool is_skipping() const { return !refusal_.empty(); }
   /// After std::nullopt: the request that is arriving has at least so many bytes.
@@ -51,6 +56,8 @@ class RequestParser {
   void refuse(ByteView unread, std::string error);
   /// While set, Redis's small limits hold for a client that has not logged in.
   void set_before_login(bool is_before) { is_before_login_ = is_before; }
+  /// Frees the memory of a long request.
+  void shrink();
 
  private:
   using Outcome = Result<std::optional<Request>>;
@@ -59,15 +66,15 @@ class RequestParser {
     std::size_t bytes = 0;
   };
 
-  Outcome inline_command(const SharedBytes& unread);
-  Outcome array(const SharedBytes& unread);
+  Outcome inline_command(ByteView unread);
+  Outcome array(ByteView unread);
   Result<bool> read_count(ByteView unread);
   Result<bool> read_argument(ByteView unread);
   Result<bool> read_argument_length(ByteView unread);
   bool is_command(ByteView unread, std::string_view command) const;
   std::size_t argument_bytes_max(ByteView unread) const;
   Result<std::optional<std::string_view>> line(ByteView unread, const char* too_big);
-  Request finish(const SharedBytes& unread);
+  Request finish(ByteView unread);
   Outcome skip(ByteView unread);
   void reset();
 
@@ -78,6 +85,7 @@ class RequestParser {
   std::optional<std::size_t> count_ = {};
   std::optional<std::size_t> argument_bytes_ = {};  ///< of the argument that begins at at_
   std::vector<Piece> arguments_ = {};
+  std::vector<std::string_view> views_ = {};  ///< of the last request
 
   /// Set while a request is skipped; argument_bytes_ then counts down, with the end of the
   /// argument.

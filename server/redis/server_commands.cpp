@@ -1,25 +1,17 @@
 #include <algorithm>
+#include <array>
 #include <string>
 
 #include "kv/integer.hpp"
 #include "proa/base/detail/ascii.hpp"
-#include "server/redis/command_table.hpp"
 #include "server/redis/error_text.hpp"
-#include "server/redis/local_commands.hpp"
+#include "server/redis/server_command.hpp"
 #include "server/redis/session.hpp"
-
-// Local commands about this server.
 
 namespace proa::server {
 namespace {
 
-/// For a request whose number of arguments fits the command, but not the way it is used.
-std::string wrong_use_text(Arguments arguments) {
-  return "ERR unknown subcommand or wrong number of arguments for '" + shown(arguments[1]) +
-         "'. Try " + to_upper(text_of(arguments[0])) + " HELP.";
-}
-
-void save(const std::shared_ptr<ServerContext>& server, Fn<void(Result<void>)> done) {
+void take_snapshot(const std::shared_ptr<ServerContext>& server, Fn<void(Result<void>)> done) {
   ++server->saves.running;
   server->replica->snapshot([server, done = std::move(done)](Result<void> stored) mutable {
     --server->saves.running;
@@ -28,36 +20,11 @@ void save(const std::shared_ptr<ServerContext>& server, Fn<void(Result<void>)> d
   });
 }
 
-}  // namespace
-
-HostPort parts_of(const std::string& address) {
-  return parse_host_port(address).value_or(HostPort{});
-}
-
-void reply_ok(Session& session, Arguments) { session.writer().simple("OK"); }
-void reply_zero(Session& session, Arguments) { session.writer().integer(0); }
-void reply_empty(Session& session, Arguments) { session.writer().array(0); }
-
-void run_help(Session& session, Arguments arguments) {
-  const std::string group = to_lower(text_of(arguments[0])) + "|";
-  std::vector<std::string> lines{to_upper(text_of(arguments[0])) +
-                                 " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"};
-  for (const CommandSpec& command : all_subcommands()) {
-    if (!command.name.starts_with(group)) continue;
-    lines.push_back(to_upper(command.name.substr(group.size())));
-    lines.push_back("    " + std::string{command.summary});
-  }
-  resp::ReplyWriter out = session.writer();
-  out.array(lines.size());
-  for (const std::string& line : lines)
-    out.simple(line);
-}
-
 /// Describes the leader as the master, and a follower as its replica.
-void run_role(Session& session, Arguments) {
+void role(Session& session, kv::Args) {
   const ReplicaStatus status = session.server->replica->status();
   const auto offset = static_cast<std::int64_t>(status.applied_index.value);
-  resp::ReplyWriter out = session.writer();
+  kv::ReplyWriter out = session.writer();
   if (status.role == Role::leader) {
     out.array(3);
     out.bulk("master");
@@ -73,9 +40,9 @@ void run_role(Session& session, Arguments) {
   out.integer(offset);
 }
 
-void run_time(Session& session, Arguments) {
+void time_of_day(Session& session, kv::Args) {
   const WallTime now = session.server->runtime->wall_clock();
-  resp::ReplyWriter out = session.writer();
+  kv::ReplyWriter out = session.writer();
   out.array(2);
   out.bulk(std::to_string(now.unix_seconds));
   out.bulk(std::to_string(now.nanoseconds / 1000));
@@ -83,40 +50,41 @@ void run_time(Session& session, Arguments) {
 
 // ---- Snapshots ----
 
-void run_save(Session& session, Arguments) {
-  session.later = [server = session.server](ReplyDone done) {
-    save(server, [done = std::move(done)](Result<void> stored) mutable {
+void save(Session& session, kv::Args) {
+  const auto start = [server = session.server](ReplyDone done) {
+    take_snapshot(server, [done = std::move(done)](Result<void> stored) mutable {
       if (!stored) return done(fail(std::move(stored).error()));
-      done(kv::Reply{kv::Ok{}});
+      done(one_reply("+OK\r\n"));
     });
   };
+  session.later = std::make_unique<LateReply>(LateReply{.start = start});
 }
 
-void run_bgsave(Session& session, Arguments arguments) {
-  if (arguments.size() > 2 || (arguments.size() == 2 && !same_word(arguments[1], "SCHEDULE"))) {
-    return session.writer().error(kSyntaxError);
+void bgsave(Session& session, kv::Args args) {
+  if (args.size() > 2 || (args.size() == 2 && !equal_ignoring_case(args[1], "SCHEDULE"))) {
+    return session.writer().syntax_error();
   }
   if (session.server->saves.running > 0) {
     return session.writer().error("ERR Background save already in progress");
   }
-  save(session.server, [server = session.server](const Result<void>& stored) {
+  take_snapshot(session.server, [server = session.server](const Result<void>& stored) {
     if (!stored) server->log(LogLevel::warn, "BGSAVE stored nothing: " + stored.error().detail);
   });
   session.writer().simple("Background saving started");
 }
 
-void run_lastsave(Session& session, Arguments) {
+void lastsave(Session& session, kv::Args) {
   session.writer().integer(session.server->saves.last_time);
 }
 
 // A write is answered when a majority has it on disk. So all of this connection's earlier writes
 // are on at least that many servers besides the leader.
-void run_wait(Session& session, Arguments arguments) {
-  resp::ReplyWriter out = session.writer();
-  if (!kv::parse_integer(text_of(arguments[1]))) {
-    return out.error(kNoInteger);
+void wait_for_replicas(Session& session, kv::Args args) {
+  kv::ReplyWriter out = session.writer();
+  if (!kv::parse_integer(args[1])) {
+    return out.not_an_integer();
   }
-  const auto timeout = kv::parse_integer(text_of(arguments[2]));
+  const auto timeout = kv::parse_integer(args[2]);
   if (!timeout) return out.error("ERR timeout is not an integer or out of range");
   if (*timeout < 0) return out.error("ERR timeout is negative");
   out.integer(static_cast<std::int64_t>(session.server->replica->status().voters / 2));
@@ -124,35 +92,161 @@ void run_wait(Session& session, Arguments arguments) {
 
 // ---- What this server does not record ----
 
-void run_slowlog_get(Session& session, Arguments arguments) {
-  if (arguments.size() > 3) return session.writer().error(wrong_use_text(arguments));
-  const auto count = arguments.size() == 3 ? kv::parse_integer(text_of(arguments[2])) : 10;
-  if (!count || *count < -1) {
-    return session.writer().error("ERR count should be greater than or equal to -1");
-  }
-  session.writer().array(0);
-}
-
-void run_latency_doctor(Session& session, Arguments) {
+void latency_doctor(Session& session, kv::Args) {
   session.writer().verbatim(
       "This server records no slow events. Its metrics have the time of each stage of a write.\n");
 }
 
-void run_latency_graph(Session& session, Arguments arguments) {
-  session.writer().error("ERR No samples available for event '" + shown(arguments[2]) + "'");
+void latency_graph(Session& session, kv::Args args) {
+  session.writer().error("ERR No samples available for event '" + shown(args[2]) + "'");
 }
 
-void run_latency_histogram(Session& session, Arguments) { session.writer().map(0); }
+void latency_histogram(Session& session, kv::Args) { session.writer().map(0); }
 
 // ---- Memory ----
 
-void run_memory_doctor(Session& session, Arguments) {
-  const ServerContext& server = *session.server;
-  const std::uint64_t used = server.used_memory();
-  const std::uint64_t max = server.options.memory_max;
+void memory_doctor(Session& session, kv::Args) {
+  ServerContext& server = *session.server;
+  server.memory.refresh(*server.replica);
+  const std::uint64_t used = server.memory.used();
+  const std::uint64_t max = server.memory.max();
   session.writer().verbatim(
       "Keys, values and clients use " + std::to_string(used) + " bytes" +
       (max == 0 ? std::string{"; there is no limit.\n"} : " of " + std::to_string(max) + ".\n"));
 }
+
+constexpr auto kServerCommands = std::to_array<ServerCommand>({
+    {{.name = "bgsave",
+      .arity = -1,
+      .flags = kv::kAdmin | kv::kNoScript,
+      .group = kv::Group::server,
+      .since = "1.0.0",
+      .syntax = "schedule=SCHEDULE?",
+      .summary = "Begins a snapshot."},
+     bgsave},
+    {{.name = "lastsave",
+      .arity = 1,
+      .flags = kAnyTime | kv::kFast | kv::kDangerous,
+      .group = kv::Group::server,
+      .since = "1.0.0",
+      .summary = "Returns the time of the last snapshot.",
+      .tips = "nondeterministic_output"},
+     lastsave},
+    {{.name = "latency",
+      .arity = -2,
+      .group = kv::Group::server,
+      .since = "2.8.13",
+      .summary = "Tells about slow events, which this server does not record."}},
+    {{.name = "latency|doctor",
+      .arity = 2,
+      .flags = kForAdmins,
+      .group = kv::Group::server,
+      .since = "2.8.13",
+      .summary = "Says that nothing is recorded.",
+      .tips = "nondeterministic_output request_policy:all_nodes response_policy:special"},
+     latency_doctor},
+    {{.name = "latency|graph",
+      .arity = 3,
+      .flags = kForAdmins,
+      .group = kv::Group::server,
+      .since = "2.8.13",
+      .syntax = "event",
+      .summary = "Finds no events.",
+      .tips = "nondeterministic_output request_policy:all_nodes response_policy:special"},
+     latency_graph},
+    help_row("latency|help", kv::Group::server, "2.8.13"),
+    {{.name = "latency|histogram",
+      .arity = -2,
+      .flags = kForAdmins,
+      .group = kv::Group::server,
+      .since = "7.0.0",
+      .syntax = "command?*",
+      .summary = "Finds no commands.",
+      .tips = "nondeterministic_output request_policy:all_nodes response_policy:special"},
+     latency_histogram},
+    {{.name = "latency|history",
+      .arity = 3,
+      .flags = kForAdmins,
+      .group = kv::Group::server,
+      .since = "2.8.13",
+      .syntax = "event",
+      .summary = "Finds no events.",
+      .tips = "nondeterministic_output request_policy:all_nodes response_policy:special"},
+     reply_empty},
+    {{.name = "latency|latest",
+      .arity = 2,
+      .flags = kForAdmins,
+      .group = kv::Group::server,
+      .since = "2.8.13",
+      .summary = "Finds no events.",
+      .tips = "nondeterministic_output request_policy:all_nodes response_policy:special"},
+     reply_empty},
+    {{.name = "latency|reset",
+      .arity = -2,
+      .flags = kForAdmins,
+      .group = kv::Group::server,
+      .since = "2.8.13",
+      .syntax = "event?*",
+      .summary = "Finds no events.",
+      .tips = "request_policy:all_nodes response_policy:all_succeeded"},
+     reply_zero},
+    {{.name = "memory",
+      .arity = -2,
+      .group = kv::Group::server,
+      .since = "4.0.0",
+      .summary = "Tells how much memory is used."}},
+    {{.name = "memory|doctor",
+      .arity = 2,
+      .group = kv::Group::server,
+      .since = "4.0.0",
+      .summary = "Says how full the memory is.",
+      .tips = "nondeterministic_output request_policy:all_shards response_policy:special"},
+     memory_doctor},
+    help_row("memory|help", kv::Group::server, "4.0.0"),
+    {{.name = "memory|purge",
+      .arity = 2,
+      .group = kv::Group::server,
+      .since = "4.0.0",
+      .summary = "Has no effect.",
+      .tips = "request_policy:all_shards response_policy:all_succeeded"},
+     reply_ok},
+    {{.name = "role",
+      .arity = 1,
+      .flags = kAnyTime | kv::kNoScript | kv::kFast | kv::kDangerous,
+      .group = kv::Group::server,
+      .since = "2.8.12",
+      .summary = "Returns whether this server leads."},
+     role},
+    {{.name = "save",
+      .arity = 1,
+      .flags = kv::kAdmin | kv::kNoScript | kv::kNoMulti,
+      .group = kv::Group::server,
+      .since = "1.0.0",
+      .summary = "Stores a snapshot."},
+     save,
+     kAlone},
+    {{.name = "time",
+      .arity = 1,
+      .flags = kAnyTime | kv::kFast,
+      .group = kv::Group::server,
+      .since = "2.6.0",
+      .summary = "Returns the clock of this server.",
+      .tips = "nondeterministic_output"},
+     time_of_day},
+    {{.name = "wait",
+      .arity = 3,
+      .flags = kv::kNoScript,
+      .group = kv::Group::generic,
+      .since = "3.0.0",
+      .syntax = "numreplicas:integer timeout:integer",
+      .summary = "Returns how many other servers surely have the writes.",
+      .tips = "request_policy:all_shards response_policy:agg_min"},
+     wait_for_replicas,
+     kAlone},
+});
+
+}  // namespace
+
+std::span<const ServerCommand> server_commands() { return kServerCommands; }
 
 }  // namespace proa::server

@@ -1,9 +1,11 @@
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "server/redis/local_commands.hpp"
+#include "proa/base/detail/ascii.hpp"
+#include "server/redis/server_command.hpp"
 #include "server/redis/session.hpp"
 
 // INFO: sections with lines `name:value`.
@@ -13,13 +15,14 @@ namespace {
 
 class InfoText {
  public:
-  explicit InfoText(Arguments wanted) : wanted_(wanted) {}
+  explicit InfoText(kv::Args wanted) : wanted_(wanted) {}
 
   /// Begins a section. False: the client did not ask for it.
   bool section(std::string_view name) {
-    chosen_ = wanted_.empty() || std::ranges::any_of(wanted_, [&](const SharedBytes& word) {
-                return same_word(word, name) || same_word(word, "all") ||
-                       same_word(word, "default") || same_word(word, "everything");
+    chosen_ = wanted_.empty() || std::ranges::any_of(wanted_, [&](const std::string_view word) {
+                return equal_ignoring_case(word, name) || equal_ignoring_case(word, "all") ||
+                       equal_ignoring_case(word, "default") ||
+                       equal_ignoring_case(word, "everything");
               });
     if (!chosen_) return false;
     if (!text_.empty()) text_ += "\r\n";
@@ -33,7 +36,7 @@ class InfoText {
   const std::string& text() const { return text_; }
 
  private:
-  Arguments wanted_;
+  kv::Args wanted_;
   std::string text_ = {};
   bool chosen_ = false;
 };
@@ -41,7 +44,7 @@ class InfoText {
 void server_section(InfoText& info, const ServerContext& server) {
   if (!info.section("Server")) return;
   const Duration up = server.runtime->now() - server.started_at;
-  info.line("redis_version", "7.2.4");
+  info.line("redis_version", kRedisVersion);
   info.line("redis_mode", "standalone");
   info.line("proa_version", server.options.version);
   info.line("tcp_port", parts_of(server.address).port);
@@ -74,14 +77,14 @@ std::string human(std::uint64_t bytes) {
 
 void memory_section(InfoText& info, const ServerContext& server) {
   if (!info.section("Memory")) return;
-  const std::uint64_t used = server.used_memory();
+  const std::uint64_t used = server.memory.used();
   info.line("used_memory", used);
   info.line("used_memory_human", human(used));
-  info.line("maxmemory", server.options.memory_max);
-  info.line("maxmemory_human", human(server.options.memory_max));
-  info.line("maxmemory_policy", "noeviction");
+  info.line("maxmemory", server.memory.max());
+  info.line("maxmemory_human", human(server.memory.max()));
+  info.line("maxmemory_policy", server.replica->settings()->shown()["maxmemory-policy"]);
   info.line("used_memory_dataset", server.replica->stored_bytes());
-  info.line("mem_clients_normal", server.client_bytes);
+  info.line("mem_clients_normal", server.memory.client_bytes());
   info.line("mem_forwarded_writes", server.replica->forwarded_bytes());
 }
 
@@ -99,8 +102,8 @@ void stats_section(InfoText& info, const ServerContext& server, const ReplicaSta
   info.line("total_commands_processed", server.counters.commands);
   info.line("total_error_replies", server.counters.error_replies);
   const ReplicaStatus& before = server.counters.before;
-  info.line("expired_keys", status.expired_keys - before.expired_keys);
-  info.line("evicted_keys", 0);
+  info.line("expired_keys", status.store.expired_keys - before.store.expired_keys);
+  info.line("evicted_keys", status.store.evicted_keys - before.store.evicted_keys);
   info.line("forwarded_writes", status.forwarded_writes - before.forwarded_writes);
   info.line("forwarded_reads", status.forwarded_reads - before.forwarded_reads);
 }
@@ -135,17 +138,20 @@ void raft_section(InfoText& info, const ReplicaStatus& status) {
 
 void cluster_and_keyspace_sections(InfoText& info, const ReplicaStatus& status) {
   if (info.section("Cluster")) info.line("cluster_enabled", 0);
-  if (!info.section("Keyspace") || status.keys == 0) return;
-  info.line("db0", "keys=" + std::to_string(status.keys) +
-                       ",expires=" + std::to_string(status.expiring_keys) + ",avg_ttl=0");
+  if (!info.section("Keyspace")) return;
+  for (std::size_t number = 0; number < kv::kDatabases; ++number) {
+    const auto [keys, expiring] = status.store.databases.at(number);
+    if (keys == 0) continue;
+    info.line("db" + std::to_string(number), "keys=" + std::to_string(keys) + ",expires=" +
+                                                 std::to_string(expiring) + ",avg_ttl=0");
+  }
 }
 
-}  // namespace
-
-void run_info(Session& session, Arguments arguments) {
-  const ServerContext& server = *session.server;
+void server_info(Session& session, kv::Args args) {
+  ServerContext& server = *session.server;
+  server.memory.refresh(*server.replica);
   const ReplicaStatus status = server.replica->status();
-  InfoText info{arguments.subspan(1)};
+  InfoText info{args.subspan(1)};
   server_section(info, server);
   clients_section(info, server);
   memory_section(info, server);
@@ -156,5 +162,22 @@ void run_info(Session& session, Arguments arguments) {
   cluster_and_keyspace_sections(info, status);
   session.writer().verbatim(info.text());
 }
+
+constexpr auto kInfoCommands = std::to_array<ServerCommand>({
+    {{.name = "info",
+      .arity = -1,
+      .flags = kAnyTime | kv::kDangerous,
+      .group = kv::Group::server,
+      .since = "1.0.0",
+      .syntax = "section?*",
+      .summary = "Returns facts about this server.",
+      .tips = "nondeterministic_output request_policy:all_shards response_policy:special"},
+     server_info,
+     kSlow},
+});
+
+}  // namespace
+
+std::span<const ServerCommand> info_commands() { return kInfoCommands; }
 
 }  // namespace proa::server

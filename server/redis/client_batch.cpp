@@ -1,0 +1,121 @@
+#include "server/redis/client_batch.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/redis/server_command.hpp"
+
+namespace proa::server {
+
+void ClientBatch::add(BatchedRequest request, const kv::Command& row, kv::Context context,
+                      kv::Args args, const HeldCommands::Owner& owner) {
+  request.flags = row.flags;
+  request.commands = request.replies = 1;
+  add_request(request);
+  commands_.add(row, context, args, owner);
+}
+
+void ClientBatch::add(BatchedRequest request, const HeldCommands& transaction,
+                      WatchedKeys watched) {
+  request.commands = transaction.size();
+  for (const HeldCommands::Step& step : transaction.steps()) {
+    request.flags |= step.command->flags;
+    if (const ServerCommand* const own = server_command_of(*step.command)) {
+      slow_commands_ += (own->traits & kSlow) != 0 ? kFewOwnCommands + 1 : 1;
+    } else {
+      ++request.replies;
+    }
+  }
+  if (request.replies < request.commands || watched.size() > 0) seal();
+  add_request(request);
+  commands_.add(transaction);
+  watched_ = std::move(watched);
+}
+
+void ClientBatch::add_request(BatchedRequest request) {
+  request.first = commands_.size();
+  request.text_end = text_.size();
+  request_bytes_ += request.bytes;
+  may_free_memory_ = may_free_memory_ || request.may_free_memory();
+  requests_.push_back(request);
+}
+
+ClientBatch::Part ClientBatch::next_part() const {
+  std::size_t count = std::min(open().size(), part_requests_max_);
+  if (part_requests_max_ == 1 && !front().adds_data()) {
+    const auto adding = std::ranges::find_if(open(), &BatchedRequest::adds_data);
+    count = static_cast<std::size_t>(adding - open().begin());
+  }
+  Part part{.requests = count};
+  for (const BatchedRequest& request : open().first(count)) {
+    if (request.lacks_memory) continue;
+    if (part.commands == 0) part.first_commands = request.replies;
+    part.commands += request.replies;
+    part.bytes += request.bytes;
+    part.is_entry = part.is_entry || request.is_entry() || needs_log_;
+    part.needs_store = part.commands > 0 || watched_.size() > 0;
+  }
+  return part;
+}
+
+bool ClientBatch::is_fast(const Part& part) const {
+  return std::ranges::all_of(open().first(part.requests), [this](const BatchedRequest& request) {
+    return std::ranges::all_of(steps_of(request), [](const HeldCommands::Step& step) {
+      return step.command->has(kv::kFast);
+    });
+  });
+}
+
+SharedBytes ClientBatch::encode(const Part& part, std::uint64_t origin) const {
+  kv::BatchWriter writer{origin, watched_.views()};
+  for (const BatchedRequest& request : open().first(part.requests)) {
+    if (request.lacks_memory) continue;
+    std::size_t left = request.replies;
+    for (const HeldCommands::Step& step : steps_of(request)) {
+      if (step.command->run == nullptr) continue;
+      kv::Context context = step.context;
+      context.joins_next = --left > 0;
+      writer.add(context, args_of(step));
+    }
+  }
+  return writer.take();
+}
+
+// The leader refuses a part as a whole. So the requests go on with one, and the parts double while
+// it takes them. If it refuses a single request, it is full, and the others that add data get OOM
+// without being sent. Only the first time, those behind a write that may free memory are tried.
+void ClientBatch::on_out_of_memory(const Part& part) {
+  const bool was_careful = std::exchange(part_requests_max_, 1) == 1;
+  if (part.requests > 1 && !was_careful) return;
+  const bool is_first_time = !std::exchange(has_lacked_memory_, true);
+  for (std::size_t i = 0; i < open().size(); ++i) {
+    BatchedRequest& request = requests_[next_ + i];
+    if (i >= part.requests && is_first_time && request.may_free_memory()) return;
+    // The leader may also refuse a request without kDenyOom; it must not be sent for ever.
+    request.lacks_memory = request.lacks_memory || request.adds_data() ||
+                           (i < part.requests && (request.is_entry() || !is_first_time));
+  }
+}
+
+std::string_view ClientBatch::next_replies() const {
+  const std::size_t end = has_open_requests() ? front().text_end : text_.size();
+  return std::string_view{text_}.substr(text_begin_, end - text_begin_);
+}
+
+void ClientBatch::pop() {
+  if (front().adds_data() && part_requests_max_ < requests_.size()) ++part_requests_max_;
+  ++next_;
+}
+
+void ClientBatch::clear() {
+  commands_.clear();
+  clear_for_reuse(requests_);
+  clear_for_reuse(text_);
+  if (watched_.size() > 0) watched_ = {};
+  later_.reset();
+  next_ = text_begin_ = request_bytes_ = slow_commands_ = 0;
+  part_requests_max_ = SIZE_MAX;
+  has_lacked_memory_ = may_free_memory_ = needs_log_ = is_sealed_ = false;
+}
+
+}  // namespace proa::server

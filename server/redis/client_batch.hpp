@@ -1,0 +1,122 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kv/batch.hpp"
+#include "server/redis/held_commands.hpp"
+#include "server/redis/session.hpp"
+
+namespace proa::server {
+
+/// A request whose reply is not known when it is handled.
+struct BatchedRequest {
+  enum class Kind : std::uint8_t { command, transaction, watch };
+
+  Kind kind = Kind::command;
+  kv::Protocol protocol = kv::Protocol::resp2;
+  bool is_silent = false;
+  bool begins_pipeline = false;
+  std::size_t bytes = 0;
+  Instant arrived_at = {};
+
+  // Set by ClientBatch.
+  kv::Flags flags = 0;        ///< that any of its commands has
+  bool lacks_memory = false;  ///< it is not sent, and gets OOM
+  std::size_t first = 0;      ///< of its commands
+  std::size_t commands = 0;
+  std::size_t replies = 0;   ///< that it needs; the server runs the other commands of a transaction
+  std::size_t text_end = 0;  ///< of the known replies before it
+
+  bool is_entry() const { return (flags & (kv::kWrite | kv::kLogged)) != 0; }
+  bool adds_data() const { return (flags & kv::kDenyOom) != 0 && !lacks_memory; }
+  bool may_free_memory() const { return is_entry() && (flags & kv::kDenyOom) == 0; }
+};
+
+/// The requests that a connection has handled together, and the known replies between them. The
+/// replica mostly gets them at once. It gets them in parts if a read has answered only some, or if
+/// memory lacks.
+class ClientBatch {
+ public:
+  /// Unless it has only one request. A follower sends a batch to the leader in one call.
+  static constexpr std::size_t kBytesMax = std::size_t{1} << 20;
+
+  /// The first open requests, for the replica.
+  struct Part {
+    std::size_t requests = 0;
+    std::size_t commands = 0;
+    std::size_t first_commands = 0;  ///< of the first request; a read answers these at least
+    std::size_t bytes = 0;
+    bool is_entry = false;
+    bool needs_store = false;
+  };
+
+  void add_reply(std::string_view encoded) { text_ += encoded; }
+  void add(BatchedRequest request, const kv::Command& row, kv::Context context, kv::Args args,
+           const HeldCommands::Owner& owner);
+  /// With watched keys it must be the only request.
+  void add(BatchedRequest request, const HeldCommands& transaction, WatchedKeys watched);
+  /// It gives the reply to the only request, instead of the replica.
+  void set_late_reply(std::unique_ptr<LateReply> later) { later_ = std::move(later); }
+  void seal() { is_sealed_ = true; }  ///< later requests depend on the last one
+
+  bool is_sealed() const { return is_sealed_; }
+  bool has_open_requests() const { return next_ < requests_.size(); }
+  std::size_t request_bytes() const { return request_bytes_; }
+  std::size_t reply_bytes() const { return text_.size() - text_begin_; }
+  std::size_t table_bytes() const {
+    return commands_.memory() + requests_.size() * sizeof(BatchedRequest);
+  }
+  bool has_entry() const { return std::ranges::any_of(open(), &BatchedRequest::is_entry); }
+  bool may_free_memory() const { return may_free_memory_; }
+  bool has_slow_reply() const { return slow_commands_ > kFewOwnCommands; }  ///< see LongWork
+  LateReply* late_reply() const { return later_.get(); }
+
+  Part next_part() const;
+  bool is_fast(const Part& part) const;
+  SharedBytes encode(const Part& part, std::uint64_t origin) const;
+  /// Decides which requests lack memory, or makes the next part smaller.
+  void on_out_of_memory(const Part& part);
+  void on_needs_log() { needs_log_ = true; }
+
+  const BatchedRequest& front() const { return requests_[next_]; }  ///< the first open request
+  std::span<const HeldCommands::Step> steps_of(const BatchedRequest& request) const {
+    return commands_.steps().subspan(request.first, request.commands);
+  }
+  kv::Args args_of(const HeldCommands::Step& step) const { return commands_.args_of(step); }
+  /// The known replies before the first open request, or all if there is none.
+  std::string_view next_replies() const;
+  void drop_next_replies() { text_begin_ += next_replies().size(); }
+  void pop();
+  void clear();
+
+ private:
+  /// In a transaction. One commit may answer thousands of transactions.
+  static constexpr std::size_t kFewOwnCommands = 2;
+
+  void add_request(BatchedRequest request);
+  std::span<const BatchedRequest> open() const { return std::span{requests_}.subspan(next_); }
+
+  HeldCommands commands_ = {};
+  std::vector<BatchedRequest> requests_ = {};
+  std::size_t next_ = 0;
+  std::string text_ = {};
+  std::size_t text_begin_ = 0;
+  WatchedKeys watched_ = {};
+  std::unique_ptr<LateReply> later_ = {};
+  std::size_t request_bytes_ = 0;
+  std::size_t slow_commands_ = 0;
+  std::size_t part_requests_max_ = SIZE_MAX;  ///< less after the leader has lacked memory
+  bool has_lacked_memory_ = false;            ///< for a single request
+  bool may_free_memory_ = false;
+  bool needs_log_ = false;
+  bool is_sealed_ = false;
+};
+
+}  // namespace proa::server

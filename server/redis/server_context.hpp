@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "proa/base/host_port.hpp"
+#include "proa/base/logger.hpp"
+#include "proa/port/runtime.hpp"
+#include "server/redis/client_observer.hpp"
+#include "server/redis/flush_queue.hpp"
+#include "server/redis/long_work.hpp"
+#include "server/redis/open_batches.hpp"
+#include "server/redis/redis_server_options.hpp"
+#include "server/redis/server_memory.hpp"
+#include "server/replica/replica.hpp"
+
+namespace proa::server {
+
+class ClientConnection;
+
+/// The version of Redis whose commands this server has. Libraries choose commands by it.
+inline constexpr std::string_view kRedisVersion = "8.8.0";
+
+/// Splits host:port. Returns an empty host and port 0 for an empty or malformed address.
+inline HostPort parts_of(const std::string& address) {
+  return parse_host_port(address).value_or(HostPort{});
+}
+
+/// Counted since the start of the server or CONFIG RESETSTAT, for INFO.
+struct ServerCounters {
+  std::uint64_t connections = 0;  ///< accepted
+  std::uint64_t commands = 0;
+  std::uint64_t error_replies = 0;
+  ReplicaStatus before = {};  ///< the counters of the replica at CONFIG RESETSTAT
+};
+
+/// The snapshots of SAVE and BGSAVE.
+struct SavedSnapshots {
+  std::int64_t last_time = 0;  ///< Unix time in seconds; at first the start of the server
+  std::size_t running = 0;
+};
+
+/// Set by CLIENT PAUSE.
+struct ClientPause {
+  Instant until = {};
+  bool only_writes = false;
+  TimerId timer = {};  ///< ends it
+};
+
+/// Shared by the connections of a RedisServer. Threads: the loop.
+struct ServerContext {
+  std::shared_ptr<Runtime> runtime;
+  std::shared_ptr<Replica> replica;
+  RedisServerOptions options;
+  std::string address = {};  ///< host:port where clients connect
+  Instant started_at = {};
+  ServerCounters counters = {};
+  std::map<std::uint64_t, std::shared_ptr<ClientConnection>> clients = {};  ///< by Session::id
+  ClientPause pause = {};
+  SavedSnapshots saves = {};
+  ServerMemory memory{options.memory_max};
+  std::shared_ptr<FlushQueue> flushes = std::make_shared<FlushQueue>(runtime);
+  std::shared_ptr<LongWork> long_work = std::make_shared<LongWork>(runtime, options.long_work_max);
+  std::shared_ptr<OpenBatches> open_batches = std::make_shared<OpenBatches>(runtime);
+  std::vector<std::shared_ptr<ClientObserver>> observers = {};
+
+  void log(LogLevel level, const std::string& text) const {
+    if (options.logger->enabled(level)) options.logger->log(level, text);
+  }
+};
+
+}  // namespace proa::server
