@@ -38,20 +38,10 @@ struct MergedHyperLogLogs {
   }
 };
 
-void finish_hyperloglog_change(Call& call, std::span<char> text) {
+void store_hyperloglog(Call& call, std::string& text) {
   hyperloglog::make_count_stale(text);
+  call.keys.update(call.args[1], text);
   call.keys.changed(call.args[1], EventClass::string, "pfadd");
-}
-
-void store_hyperloglog(Call& call, std::string_view text) {
-  const Record* before = call.keys.peek(call.args[1]);
-  if (before != nullptr && before->text().size() > text.size()) {
-    call.keys.put(call.args[1], text, before->deadline());
-  }
-  const auto stored = call.keys.write_string(call.args[1], text.size());
-  if (!stored) return;
-  std::ranges::copy(text, stored->begin());
-  finish_hyperloglog_change(call, *stored);
 }
 
 void add_to_dense_hyperloglog(Call& call, std::string_view text) {
@@ -63,8 +53,10 @@ void add_to_dense_hyperloglog(Call& call, std::string_view text) {
     if (!written) return;
     hyperloglog::raise_dense(*written, mark);
   }
-  if (written) finish_hyperloglog_change(call, *written);
   call.reply.integer(written ? 1 : 0);
+  if (!written) return;
+  hyperloglog::make_count_stale(*written);
+  call.keys.changed(call.args[1], EventClass::string, "pfadd");
 }
 
 void pfadd(Call& call) {

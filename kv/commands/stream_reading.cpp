@@ -8,6 +8,10 @@
 namespace proa::kv {
 namespace {
 
+/// No change of the key tells a waiting CLAIM of entries that others release or receive, so it looks
+/// again after so many milliseconds.
+constexpr std::int64_t kClaimRetryMax = 1000;
+
 struct StreamRead {
   bool is_for_group = false;  ///< the command is XREADGROUP
   std::optional<std::string_view> group = {};
@@ -196,7 +200,7 @@ class GroupRead {
     return true;
   }
 
-  /// Milliseconds until CLAIM finds an entry; 0 if it never does.
+  /// Milliseconds until the oldest pending entry can be claimed.
   std::int64_t claimable_in() const { return claimable_in_; }
 
  private:
@@ -277,7 +281,7 @@ class GroupRead {
   StreamGroup group_;
   StreamId history_after_;                  ///< the highest id stands for `>`, as in Redis
   std::vector<PendingEntry> pending_ = {};  ///< to be delivered again
-  std::int64_t claimable_in_ = 0;
+  std::int64_t claimable_in_ = INT64_MAX;
 };
 
 }  // namespace
@@ -301,17 +305,16 @@ void xreadgroup(Call& call) {
   const std::optional<StreamRead> read = parse_stream_read(call, /*is_for_group=*/true);
   if (!read || !check_read_streams(call, *read)) return;
   StreamsReply reply{call.reply};
-  std::int64_t retry_after = 0;
+  std::int64_t retry_after = kClaimRetryMax;
   for (std::size_t i = 0; i < read->keys.size(); ++i) {
     GroupRead one{call, *read, i};
     if (!one.run(reply)) return;
-    const std::int64_t time = one.claimable_in();
-    if (time != 0 && (retry_after == 0 || time < retry_after)) retry_after = time;
+    retry_after = std::min(retry_after, one.claimable_in());
   }
   reply.finish();
   if (!reply.empty() || !read->timeout) return;
   call.wait(*read->timeout, read->keys);
-  call.waits->retry_after = std::chrono::milliseconds{std::min(retry_after, kDurationMax)};
+  if (read->claim_after) call.waits->retry_after = std::chrono::milliseconds{retry_after};
 }
 
 void find_stream_read_keys(Args args, std::vector<std::size_t>& positions) {

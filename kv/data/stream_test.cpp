@@ -79,7 +79,7 @@ TEST(StreamItem, KeepsNumbersAndNamesInTheirOrder) {
 }
 
 TEST(Stream, KeepsTheNamesOfEachEntryThroughDeletionsAndInCopies) {
-  Random random{Seed{1}};
+  Random random{1};
   Garbage garbage;
   Stream stream;
   StreamModel model;
