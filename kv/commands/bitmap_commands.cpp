@@ -266,8 +266,9 @@ class BitFieldSteps {
 
 std::uint64_t bitfield_extends_to(Args args) { return BitFieldSteps{args}.written_bytes(); }
 
-/// `written` is the same memory as `text`, if a step writes. Returns whether a bit has changed.
-bool run_bitfield_steps(Call& call, std::string_view text, std::span<char> written) {
+/// `written` is the same memory as `text`, if a step writes.
+void run_bitfield_steps(Call& call, std::string_view text, std::span<char> written,
+                        bool has_grown) {
   const std::size_t mark = call.reply.mark();
   std::uint64_t count = 0;
   bool has_changed = false;
@@ -278,12 +279,12 @@ bool run_bitfield_steps(Call& call, std::string_view text, std::span<char> writt
     if (adds) after = step->field.add(before, step->value, step->overflow);
     if (step->kind == BitFieldStep::Kind::set) after = step->field.fit(step->value, step->overflow);
     after ? call.reply.integer(adds ? *after : before) : call.reply.nil();
-    if (after.value_or(before) == before) continue;
+    if (!after || step->kind == BitFieldStep::Kind::get) continue;
     step->field.write(written, *after);
-    has_changed = true;
+    has_changed = has_changed || has_grown || *after != before;
   }
   call.reply.before(mark, &ReplyWriter::array, count);
-  return has_changed;
+  if (has_changed) call.keys.changed(call.args[1], EventClass::string, "setbit");
 }
 
 void bitfield(Call& call) {
@@ -295,12 +296,9 @@ void bitfield(Call& call) {
   }
   const std::optional<std::string_view> before = read_bitmap(call, call.args[1]);
   if (!before) return;
-  if (length == 0) return static_cast<void>(run_bitfield_steps(call, *before, {}));
+  if (length == 0) return run_bitfield_steps(call, *before, {}, /*has_grown=*/false);
   const auto text = call.keys.write_string(call.args[1], length);
-  if (!text) return;
-  if (run_bitfield_steps(call, {text->data(), text->size()}, *text) || before->size() < length) {
-    call.keys.changed(call.args[1], EventClass::string, "setbit");
-  }
+  if (text) run_bitfield_steps(call, {text->data(), text->size()}, *text, before->size() < length);
 }
 
 constexpr auto kBitmapRows = std::to_array<Command>({

@@ -157,10 +157,10 @@ std::optional<StreamDeletions> parse_stream_deletions(const Call& call, std::siz
 
 /// With a group it deletes only entries that are pending there, and acknowledges them first.
 void delete_listed_entries(Call& call, bool has_group) {
-  const auto parsed = parse_stream_deletions(call, has_group ? 3 : 2);
-  if (!parsed) return;
   auto* stream = call.keys.write<Stream>(call.args[1]);
   if (stream == nullptr) return;
+  const auto parsed = parse_stream_deletions(call, has_group ? 3 : 2);
+  if (!parsed) return;
   const auto group = has_group ? stream->groups.find(call.args[2]) : std::nullopt;
   const bool exists = has_group ? group.has_value() : call.keys.peek(call.args[1]) != nullptr;
   if (exists && !check_stream_ids(call, parsed->ids)) return;

@@ -8,8 +8,8 @@
 namespace proa::kv {
 namespace {
 
-/// No change of the key tells a waiting CLAIM of entries that others release or receive, so it looks
-/// again after so many milliseconds.
+/// No change of the key tells a waiting CLAIM of entries that others release or receive, so it
+/// looks again after so many milliseconds.
 constexpr std::int64_t kClaimRetryMax = 1000;
 
 struct StreamRead {
