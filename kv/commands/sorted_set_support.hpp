@@ -49,10 +49,10 @@ struct RankRange {
   std::uint64_t count = 0;
   bool is_reversed = false;
 
-  /// `count` elements from `position` on, where positions count from the end if it is reversed.
-  static RankRange of(const SortedSet& set, std::uint64_t position, std::uint64_t count,
-                      bool is_reversed) {
-    return {is_reversed ? set.size() - position - count : position, count, is_reversed};
+  /// `length` elements from `position` on.
+  static RankRange of(const SortedSet& set, std::uint64_t position, std::uint64_t length,
+                      bool from_end) {
+    return {from_end ? set.size() - position - length : position, length, from_end};
   }
 
   template <class Visit>
