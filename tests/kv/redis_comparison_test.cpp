@@ -68,6 +68,8 @@ bool is_same_reply(std::string_view name, const std::string& ours, const std::st
 
 /// These depend on how Redis stores a value. dump_exchange_test.cpp compares dumps.
 bool is_comparable(const Command& row, const Words& words) {
+  // In a short list, Redis 8.8 accepts an index near 2^63 for LSET.
+  if (row.name == "lset" && words.size() > 2 && words[2].size() > 10) return false;
   return !is_among(row.name, "dump restore memory|usage") && !row.name.starts_with("object") &&
          !(row.group == Group::stream && std::ranges::contains(words, "*"));
 }
