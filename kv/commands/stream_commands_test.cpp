@@ -61,7 +61,7 @@ TEST(StreamCommands, AddReadAndDeleteEntries) {
           {"xadd s * a b",
            "-ERR The stream has exhausted the last possible ID, unable to add more items"},
           {"xtrim s maxlen 0", "2"},
-          {"type s", "'stream'"},
+          {"type s", "stream"},
           {"set w v", "OK"},
           {"xlen w", "-WRONGTYPE Operation against a key holding the wrong kind of value"},
       });
