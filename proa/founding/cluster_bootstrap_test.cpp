@@ -27,6 +27,7 @@ struct Disk {
   bool done = false;
   bool called = false;
   bool fails = false;
+  std::uint64_t level = 1;  ///< of its program
 };
 
 struct DiskStore final : BootstrapStore {
@@ -79,6 +80,7 @@ struct BootstrapOfThree : ::testing::Test {
     ClusterBootstrapOptions options{.id = id_of(name),
                                     .name = name,
                                     .cluster = cluster,
+                                    .level = disk.level,
                                     .was_called = disk.called,
                                     .joins = joins,
                                     .alone_wait = alone_wait(500ms),
@@ -184,6 +186,18 @@ struct BootstrapOfThree : ::testing::Test {
   std::uint64_t incarnations = 0;
   std::uint64_t seeds = 0;
 };
+
+TEST_F(BootstrapOfThree, BeginsAtTheLowestLevelOfItsServers) {
+  for (const std::uint64_t level : {1U, 2U}) {
+    for (const char* const name : {"n1", "n2", "n3"}) {
+      wipe(name);
+      disks[name].level = 3;
+    }
+    disks["n2"].level = level;
+    found_all();
+    EXPECT_EQ(disks["n3"].configuration->level, level);
+  }
+}
 
 TEST_F(BootstrapOfThree, WaitsForTheLastServerAndGivesAllTheSameConfiguration) {
   start("n1");

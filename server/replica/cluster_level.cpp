@@ -33,10 +33,12 @@ void ClusterLevel::on_caught_up(const Result<LogIndex>& index) {
   });
 }
 
-std::optional<std::uint64_t> ClusterLevel::known() const {
-  const Status& status = view_->status;
+std::optional<std::uint64_t> ClusterLevel::known() {
+  if (is_newest_) return kv::kLevel;
+  const Status status = view_->raft->status();  // no event tells the commit of a configuration
+  is_newest_ = status.level >= kv::kLevel;
   const bool is_rising = status.level < status.latest_configuration.configuration.level;
-  if (status.level >= kv::kLevel || (has_caught_up_ && !is_rising)) return status.level;
+  if (is_newest_ || (has_caught_up_ && !is_rising)) return status.level;
   return std::nullopt;
 }
 

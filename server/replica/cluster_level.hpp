@@ -17,13 +17,14 @@ class ClusterLevel : public std::enable_shared_from_this<ClusterLevel> {
 
   void follow();  ///< call it after each change of the view
   /// Nothing: the level is not known yet, or it is rising.
-  std::optional<std::uint64_t> known() const;
+  std::optional<std::uint64_t> known();
   Error why_unknown() const;
 
  private:
   void on_caught_up(const Result<LogIndex>& index);
 
   std::shared_ptr<const RaftView> view_;
+  bool is_newest_ = false;  ///< a level never falls
   bool is_asking_ = false;
   bool has_caught_up_ = false;
   std::optional<Error> last_error_ = {};

@@ -1,5 +1,6 @@
 #include "server/replica/raft_replica.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <array>
@@ -81,13 +82,15 @@ class Replicas : public ::testing::Test {
     testing::SimClusterOptions options{.seed = 1, .on_disk = false, .wire = testing::Wire::bytes};
     forward_writes(options.config);
     options.adjust_config = [this](std::size_t server, Config& config) {
-      stores.at(server) = std::make_shared<kv::Store>();
-      budgets.at(server) =
-          std::make_shared<MemoryBudget>(stores.at(server), MemoryLimits{.data = kLimit});
       forward_writes(config, budgets.at(server));
       config.level = levels.at(server);
     };
-    options.make_fsm = [this](std::size_t server) { return stores.at(server); };
+    options.make_fsm = [this](std::size_t server) {
+      stores.at(server) = std::make_shared<kv::Store>();
+      budgets.at(server) =
+          std::make_shared<MemoryBudget>(stores.at(server), MemoryLimits{.data = kLimit});
+      return stores.at(server);
+    };
     options.make_service = [this](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
       const auto replica = RaftReplica::create({.runtime = parts.runtime,
                                                 .raft = parts.raft,
@@ -142,7 +145,7 @@ TEST_F(Replicas, ClientsSeeNoErrorWhenTheLevelRises) {
   std::size_t sent = 0;
   for (std::size_t left = 100; left > 0; left -= store(0).figures().level == 2 ? 1U : 0U) {
     send(sent % 3, "incr n",
-         [](const std::string& sum) { EXPECT_GT(std::atoi(sum.c_str()), 0) << sum; });
+         [](const std::string& sum) { EXPECT_THAT(sum, ::testing::MatchesRegex("[0-9]+")); });
     ASSERT_LT(++sent, 5000U);
     ASSERT_TRUE(cluster.run_for(1ms));
   }

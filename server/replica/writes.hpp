@@ -19,7 +19,7 @@ namespace proa::server {
 class Writes : public std::enable_shared_from_this<Writes> {
  public:
   /// `memory`: nullptr if there is no limit.
-  Writes(std::shared_ptr<const RaftView> view, std::shared_ptr<const ClusterLevel> level,
+  Writes(std::shared_ptr<const RaftView> view, std::shared_ptr<ClusterLevel> level,
          std::shared_ptr<MemoryBudget> memory)
       : view_(std::move(view)), level_(std::move(level)), memory_(std::move(memory)) {}
   ~Writes();
@@ -48,7 +48,7 @@ class Writes : public std::enable_shared_from_this<Writes> {
   void hold(Open open, Error why);
 
   std::shared_ptr<const RaftView> view_;
-  std::shared_ptr<const ClusterLevel> level_;
+  std::shared_ptr<ClusterLevel> level_;
   std::shared_ptr<MemoryBudget> memory_;
   std::map<std::uint64_t, Open> held_ = {};  ///< by number; at most one for each client
   std::uint64_t last_held_ = 0;
