@@ -28,6 +28,16 @@ class HashCommands : public testing::Test {
     store_.reload();
   }
 
+  /// Adds fields that expire before all others. The store is still busy with them when a test ends.
+  void delay_removals() {
+    constexpr int kFields = 2000;
+    Words words = words_of("HSETEX busy PX 1 FIELDS " + std::to_string(kFields));
+    for (int i = 0; i < kFields; ++i)
+      words.insert(words.end(), 2, std::to_string(i));
+    store_(words);
+    store_("HSET busy stays v");
+  }
+
   /// The words of a reply that is an array of strings.
   Words texts_of(const std::string& command) {
     std::string reply = store_(command);
@@ -128,7 +138,7 @@ TEST_F(HashCommands, SetAndGetTogetherWithDeadlines) {
       {"HPTTL h FIELDS 2 a b", "[-1 7]"},
       {"HGETEX h FIELDS 1 a EX", "-ERR missing expire time"},
       {"HGETEX h EXAT 1 FIELDS 2 a a", "['3' nil]", "hdel:h"},
-      {"HSETEX h PX 0 FIELDS 1 b 1", "1", "hset:h hdel:h"},
+      {"HSETEX h PXAT 0 FIELDS 1 b 1", "1", "hset:h hdel:h"},
       {"HGETDEL h FIELDS 2 b c", "[nil '4']", "hdel:h del:h"},
       {"EXISTS h", "0"},
   });
@@ -138,15 +148,15 @@ TEST_F(HashCommands, AnExpiredFieldIsAbsentBeforeItIsRemoved) {
   store_("HSET h a 1 b 2 c 3");
   store_("HPEXPIRE h 10 FIELDS 2 a c");
   store_("HPEXPIRE h 20 FIELDS 1 b");
+  delay_removals();
   store_.pass(10);
-  expect({
-      {"HLEN h", "1"},
-      {"HGET h a", "nil"},
-      {"HKEYS h", "['b']"},
-      {"HSCAN h 0", "['0' ['b' '2']]"},
-      {"HRANDFIELD h -3", "['b' 'b' 'b']"},
-      {"HPTTL h FIELDS 2 a b", "[-2 10]"},
-  });
+  EXPECT_EQ(store_("HLEN h"), "1");
+  EXPECT_EQ(store_("HGET h a"), "nil");
+  EXPECT_EQ(store_("HKEYS h"), "['b']");
+  EXPECT_EQ(store_("HSCAN h 0"), "['0' ['b' '2']]");
+  EXPECT_EQ(store_("HRANDFIELD h -3"), "['b' 'b' 'b']");
+  EXPECT_EQ(store_("HPTTL h FIELDS 2 a b"), "[-2 10]");
+  EXPECT_FALSE(store_.take_events().contains("hexpired:h"));
   EXPECT_EQ(store_("HDEL h a"), "0");
   EXPECT_EQ(store_("HINCRBY h c 1"), "1");
   EXPECT_EQ(store_("HDEL h c"), "1");
@@ -159,6 +169,7 @@ TEST_F(HashCommands, PicksAndScansOfALargeHashSkipExpiredFields) {
     store_({"HSET", "h", "kept" + std::to_string(i), "v"});
     store_({"HSETEX", "h", "PX", "5", "FIELDS", "1", "gone" + std::to_string(i), "v"});
   }
+  delay_removals();
   store_.pass(5);
   const auto is_kept = [](const std::string& name) { return name.starts_with("kept"); };
   for (const int count : {1, 50, 200, 300, -50, -400}) {
@@ -175,6 +186,7 @@ TEST_F(HashCommands, PicksAndScansOfALargeHashSkipExpiredFields) {
   } while (cursor != "0");
   EXPECT_EQ(scanned.size(), 300U);
   EXPECT_TRUE(std::ranges::all_of(scanned, is_kept));
+  EXPECT_FALSE(store_.take_events().contains("hexpired:h"));
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ std::optional<Args> parse_plain_fields(const Call& call) {
 std::optional<Args> parse_field_list(const Call& call, std::size_t at, std::size_t width,
                                      std::string_view wrong_count) {
   const auto count = at + 1 < call.args.size() ? parse_integer(call.args[at + 1]).value_or(0) : 0;
-  if (count < 1) return refuse_fields(call, wrong_count);
+  if (count < 1 || count > INT32_MAX) return refuse_fields(call, wrong_count);
   const Args rest = call.args.subspan(at + 2);
   if (static_cast<std::uint64_t>(count) > rest.size() / width)
     return refuse_fields(call, "ERR wrong number of arguments");
@@ -280,7 +280,8 @@ void hsetex(Call& call) {
                                                     : hash->set(field, now);
   }
   call.keys.changed(call.args[1], EventClass::hash, "hset");
-  if (options->deadline > UnixTime{}) field_deadlines_changed(call, *options->deadline);
+  if (options->deadline.value_or(UnixTime{}) != UnixTime{})
+    field_deadlines_changed(call, *options->deadline);
   call.reply.integer(1);
 }
 constexpr auto kHashDeadlineCommands = std::to_array<Command>({
