@@ -65,7 +65,7 @@ std::string shown(std::string_view resp) {
   return text;
 }
 
-TestStore::TestStore() {
+TestStore::TestStore(UnixTime start) : now(start) {
   store.set_interest({.messages = true});
   store.set_listener([this](const Events& events) {
     for (const Events::Message& message : events.messages) {
@@ -76,7 +76,7 @@ TestStore::TestStore() {
           .append(text_of(message.text));
     }
   });
-  if (row_of({"CONFIG", "SET"}) != nullptr) (*this)("CONFIG SET notify-keyspace-events EA");
+  (*this)("CONFIG SET notify-keyspace-events EA");
 }
 
 std::string TestStore::resp(const Words& words) {

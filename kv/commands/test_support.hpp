@@ -18,7 +18,7 @@ std::string shown(std::string_view resp);
 /// A store with a log and a clock, for tests. It sends commands as a server does.
 class TestStore {
  public:
-  TestStore();
+  explicit TestStore(UnixTime start = {1'800'000'000'000});
 
   std::string operator()(std::string_view line) { return (*this)(words_of(line)); }
   std::string operator()(const Words& words) { return shown(resp(words)); }
@@ -36,7 +36,7 @@ class TestStore {
 
   Store store;
   Context context = {};
-  UnixTime now = {1'800'000'000'000};
+  UnixTime now;
   LogIndex index = {};
 
  private:

@@ -184,7 +184,7 @@ class RedisComparison : public ::testing::TestWithParam<std::tuple<Group, Protoc
   }
 
   std::unique_ptr<ReferenceServer> redis = {};
-  TestStore own;
+  TestStore own{UnixTime{1}};
 };
 
 TEST_P(RedisComparison, FindsNoDifferenceInRandomCommands) {
