@@ -25,6 +25,7 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     context_->address = streams_->local_address().value;
     context_->started_at = context_->runtime->now();
     context_->saves.last_time = context_->runtime->wall_clock().unix_seconds;
+    context_->events.start(*context_->replica);
     end_idle_clients(context_->started_at);
     return streams_->listen([weak = weak_from_this()](std::unique_ptr<Stream> stream) {
       if (const auto self = weak.lock()) self->accept(std::move(stream));

@@ -15,6 +15,7 @@
 #include "server/redis/open_batches.hpp"
 #include "server/redis/redis_server_options.hpp"
 #include "server/redis/server_memory.hpp"
+#include "server/redis/store_events.hpp"
 #include "server/replica/replica.hpp"
 
 namespace proa::server {
@@ -66,6 +67,7 @@ struct ServerContext {
   std::shared_ptr<LongWork> long_work = std::make_shared<LongWork>(runtime, options.long_work_max);
   std::shared_ptr<OpenBatches> open_batches = std::make_shared<OpenBatches>(runtime);
   std::vector<std::shared_ptr<ClientObserver>> observers = {};
+  StoreEvents events = {};
 
   void log(LogLevel level, const std::string& text) const {
     if (options.logger->enabled(level)) options.logger->log(level, text);
