@@ -158,7 +158,17 @@ class RedisComparison : public ::testing::TestWithParam<std::tuple<Group, Protoc
     return "events\n    Proa:  " + line_of(ours) + "\n    Redis: " + line_of(theirs);
   }
 
+  /// A range of names is undefined among different scores. Only small sets have the same result.
+  bool selects_names_of_large_set(const Words& words) {
+    const Command& row = row_of(words);
+    if (row.group != Group::sorted_set || !row.takes(words.size())) return false;
+    if (!row.name.contains("lex") && !std::ranges::contains(words, "BYLEX")) return false;
+    const std::string& key = words[row.name == "zrangestore" ? 2 : 1];
+    return redis->ask({"OBJECT", "ENCODING", key}).contains("skiplist");
+  }
+
   std::string compare(const Words& words) {
+    if (selects_names_of_large_set(words)) return {};
     const Command& row = row_of(words);
     follow_clock();
     std::string difference = compare_reply(words);
