@@ -3,7 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "kv/level1/test_support.hpp"
+#include "kv/keys/prefetcher.hpp"
+#include "kv/test_entries.hpp"
 #include "proa/base/checksum.hpp"
 #include "proa/base/random.hpp"
 
@@ -11,7 +12,7 @@ namespace proa::kv {
 namespace {
 
 /// Every tenth key has the same hash.
-std::string draw_key(Random& random) {
+std::string draw_old_key(Random& random) {
   const std::uint64_t number = random.below(8000);
   if (number == 1) return "";
   const std::string key = std::string(number % 40, 'k') + std::to_string(number);
@@ -19,24 +20,25 @@ std::string draw_key(Random& random) {
 }
 
 /// Many keys get the same deadline, so that an entry removes only some of them.
-SharedBytes draw_command(Random& random) {
-  const std::string one = draw_key(random);
-  const std::string other = draw_key(random);
-  const ByteView key = view_of(one);
-  const Expiry expiry{ExpiryKind::after, static_cast<std::int64_t>(1000 * random.below(4))};
-  const auto cursor = static_cast<std::int64_t>(random.below(kScanEnd));
-  const std::vector<Command> commands = {
-      SetCommand{.key = key, .value = view_of(other), .reply_old_value = true},
-      SetCommand{.key = key, .value = view_of(other), .expiry = expiry},
-      SetDeadlineCommand{.key = key, .expiry = expiry},
-      SetManyCommand{.pairs = {{key, key}, {view_of(other), key}}},
-      DeleteCommand{.keys = {key, view_of(other)}},
-      RenameCommand{.from = key, .to = view_of(other)},
-      TransactionCommand{.steps = {AppendCommand{.key = key, .value = key},
-                                   QueryStep{.kind = QueryKind::scan, .numbers = {cursor, 20}},
-                                   QueryStep{.kind = QueryKind::random_key}}}};
+SharedBytes draw_old_entry(Random& random) {
+  using enum level1::Kind;
+  using level1::flag::kAfter;
+  const std::string key = draw_old_key(random);
+  const std::string other = draw_old_key(random);
+  const auto after = static_cast<std::int64_t>(1000 * random.below(4));
+  const auto cursor = static_cast<std::int64_t>(random.below(level1::kScanEnd));
   if (random.below(500) == 0) return SharedBytes::copy_of("\x01");  // damaged
-  return encode_command(commands[random.below(commands.size())]);
+  const std::vector<level1::Step> writes = {{set, level1::flag::kReplyOldValue, {key}, {other}},
+                                            {set, kAfter, {key}, {other}, {after}},
+                                            {set_deadline, kAfter, {key}, {}, {after}},
+                                            {set_many, 0, {key, other}, {key, key}},
+                                            {remove, 0, {key, other}},
+                                            {rename, level1::flag::kReplace, {key, other}}};
+  const std::uint64_t drawn = random.below(writes.size() + 1);
+  if (drawn < writes.size()) return level1::encode_command({.steps = {writes[drawn]}});
+  return level1::encode_command(
+      {.is_transaction = true,
+       .steps = {{append, 0, {key}, {key}}, {scan, 0, {}, {}, {cursor, 20}}, {random_key}}});
 }
 
 /// Of all replies, and of the snapshots that are written meanwhile.
@@ -44,28 +46,26 @@ std::uint32_t checksum_of_run(std::size_t batch_entries, bool restores) {
   Random random{1};
   Store store;
   Store follower;
-  NoneWanted no_replies;
+  KeptResponses no_replies{false};
   std::uint32_t checksum = 0;
   for (std::uint64_t index = 0; index < 30'000;) {
     std::vector<SharedBytes> commands(batch_entries);
     std::vector<Committed> batch;
     for (SharedBytes& command : commands) {
-      command = draw_command(random);
+      command = draw_old_entry(random);
       const WallTime time{.unix_seconds = static_cast<std::int64_t>(++index / 2999 + 1)};
       batch.push_back({.index = {index}, .term = {1}, .appended_at = time, .command = command});
     }
-    AllWanted replies{batch.size()};
+    KeptResponses replies;
     store.apply(batch, replies);
     follower.apply(batch, no_replies);
-    for (const std::any& reply : replies.responses)
-      checksum = crc32c(encode_reply(std::any_cast<const Reply&>(reply)), checksum);
+    for (const std::any& reply : replies.all)
+      checksum = crc32c(encode_reply(std::any_cast<const level1::Reply&>(reply)), checksum);
     if (index % 3000 != 0) continue;
     const std::string snapshot = snapshot_of(store);
     checksum = crc32c(view_of(snapshot), checksum);
     EXPECT_TRUE(snapshot_of(follower) == snapshot) << "at index " << index;
-    if (!restores) continue;
-    StringSource source{snapshot};
-    EXPECT_TRUE(store.restore(source));
+    EXPECT_TRUE(!restores || restore_from(store, snapshot));
   }
   return checksum;
 }
@@ -77,26 +77,19 @@ TEST(ManyKeys, GiveTheRepliesAndSnapshotsOfAReleasedServer) {
   EXPECT_EQ(checksum_of_run(100, true), kOfCommit152b897);
 }
 
-TEST(ManyKeys, OfOneRequestAreAllExecutedWhileTheTableGrowsAndShrinks) {
-  constexpr std::int64_t kKeys = 3 * Prefetcher::kTableKeysMin + 1;
-  std::vector<std::string> keys(kKeys);
-  SetManyCommand set;
-  TransactionCommand append;
-  DeleteCommand remove;
-  Values doubled;
-  for (std::string& key : keys) {
-    key = std::to_string(doubled.size());
-    set.pairs.emplace_back(view_of(key), view_of(key));
-    append.steps.emplace_back(AppendCommand{.key = view_of(key), .value = view_of(key)});
-    remove.keys.push_back(view_of(key));
-    doubled.emplace_back(SharedBytes::copy_of(key + key));
+TEST(ManyKeys, OfOneBatchAreAllExecutedWhileTheTableGrowsAndShrinks) {
+  constexpr std::uint64_t kKeys = 3 * Prefetcher::kTableKeysMin + 1;
+  std::vector<Words> commands;
+  Words remove = {"DEL"};
+  for (std::uint64_t key = 0; key < 2 * kKeys; ++key) {
+    remove.push_back(std::to_string(key % kKeys));
+    commands.push_back({"INCR", remove.back()});
   }
-  Store store;
-  apply(store, set);
-  apply(store, append);
-  EXPECT_EQ(ask(store, QueryKind::exists, keys), Reply{kKeys});
-  EXPECT_EQ(ask(store, QueryKind::values, keys), Reply{doubled});
-  EXPECT_EQ(apply(store, remove), Reply{kKeys});
+  commands.push_back(remove);
+  TestStore db;
+  const Replies replies = db.run(commands);
+  EXPECT_EQ(shown(replies.text_of(2 * kKeys - 1)), "2");
+  EXPECT_EQ(shown(replies.text_of(2 * kKeys)), std::to_string(kKeys));
 }
 
 }  // namespace

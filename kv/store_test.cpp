@@ -3,250 +3,237 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "kv/level1/test_support.hpp"
-#include "kv/limits.hpp"
+#include <set>
+
+#include "kv/test_entries.hpp"
 
 namespace proa::kv {
 namespace {
 
 using testing::HasSubstr;
+using testing::StartsWith;
 
-constexpr std::int64_t kOne = 1;
+std::string shown_replies(const Replies& replies) { return shown(replies.bytes.joined()); }
 
-SetCommand set(std::string_view key, std::string_view text, SetWhen when = SetWhen::always,
-               bool reply_old_value = false) {
-  return {.key = view_of(key),
-          .value = view_of(text),
-          .when = when,
-          .reply_old_value = reply_old_value};
+std::optional<Replies> answer_of(TestStore& db, const SharedBytes& batch,
+                                 std::size_t reply_bytes = SIZE_MAX) {
+  std::optional<Replies> replies;
+  db.store.read([&](Store::Reader& reader) {
+    replies = reader.answer(batch, wall_time(db.now), reply_bytes).value();
+  });
+  return replies;
 }
-Reply increment(Store& store, std::string_view key, std::int64_t by) {
-  return apply(store, AddCommand{.key = view_of(key), .by = by});
+
+TEST(Store, RunsTheCommandsOfAnEntryInOrderAlsoAfterAnError) {
+  TestStore db;
+  const Replies replies = db.as_entry(batch_of_lines({"SET k x", "INCR k", "GET k", "DEL k"}));
+  EXPECT_EQ(shown_replies(replies), "OK -ERR value is not an integer or out of range 'x' 1");
+  EXPECT_EQ(replies.all.size(), 4U);
 }
 
-TEST(Store, SetThenGetGivesTheValue) {
+TEST(Store, SkipsReadsButCountsThemIfNoReplyIsWanted) {
   Store store;
-  EXPECT_EQ(ask(store, QueryKind::value, {"k"}), Reply{Nil{}});
-  EXPECT_EQ(apply(store, set("k", "v")), Reply{Ok{}});
-  EXPECT_EQ(ask(store, QueryKind::value, {"k"}), value("v"));
-  EXPECT_EQ(ask(store, QueryKind::length, {"k"}), Reply{kOne});
-  EXPECT_EQ(store.key_count(), 1U);
+  const SharedBytes batch = batch_of_lines({"GET k", "SET k v", "GET k"});
+  const Committed entry{.index = LogIndex{1}, .command = batch};
+  KeptResponses none{false};
+  store.apply({&entry, 1}, none);
+  EXPECT_TRUE(none.all.empty());
+  EXPECT_EQ(store.figures().all.keys, 1U);
+  EXPECT_EQ(store.figures().commands, 3U);
+  EXPECT_EQ(store.figures().hits + store.figures().misses, 0U);
 }
 
-TEST(Store, SetChangesNothingIfItsConditionFails) {
-  Store store;
-  EXPECT_EQ(apply(store, set("k", "v", SetWhen::present)), Reply{Nil{}});
-  EXPECT_EQ(apply(store, set("k", "v", SetWhen::missing)), Reply{Ok{}});
-  EXPECT_EQ(apply(store, set("k", "w", SetWhen::missing)), Reply{Nil{}});
-  EXPECT_EQ(ask(store, QueryKind::value, {"k"}), value("v"));
-  EXPECT_EQ(apply(store, set("k", "w", SetWhen::present)), Reply{Ok{}});
-  EXPECT_EQ(ask(store, QueryKind::value, {"k"}), value("w"));
+TEST(Store, CountsHitsMissesAndTheKeysOfEachDatabase) {
+  TestStore db;
+  db("SET a 1 EX 5");
+  db.context.database = 7;
+  db("MSET a 1 b 2");
+  EXPECT_EQ(db("MGET a b c"), "['1' '2' nil]");
+  const Store::Figures figures = db.store.figures();
+  EXPECT_EQ(std::pair(figures.hits, figures.misses), std::pair(2UL, 1UL));
+  EXPECT_EQ(figures.databases[7].keys, 2U);
+  EXPECT_EQ(std::pair(figures.all.keys, figures.all.expiring_keys), std::pair(3UL, 1UL));
 }
 
-// As in Redis, also if the condition fails.
-TEST(Store, SetWithGetAnswersTheOldValue) {
-  Store store;
-  EXPECT_EQ(apply(store, set("k", "v", SetWhen::always, true)), Reply{Nil{}});
-  EXPECT_EQ(apply(store, set("k", "w", SetWhen::missing, true)), value("v"));
-  EXPECT_EQ(apply(store, set("k", "x", SetWhen::always, true)), value("v"));
-  EXPECT_EQ(apply(store, set("k", "y", SetWhen::present, true)), value("x"));
-  EXPECT_EQ(ask(store, QueryKind::value, {"k"}), value("y"));
+TEST(Store, RefusesAKeyThatIsTooLong) {
+  TestStore db;
+  const std::string longest(kKeyBytesMax, 'k');
+  EXPECT_EQ(db({"SET", longest, longest + "v"}), "OK");
+  EXPECT_EQ(db({"MSET", "a", "1", longest + "k", "2"}), "-ERR the key is longer than 65536 bytes");
+  db.reload();
+  EXPECT_EQ(db({"EXISTS", "a", longest}), "1");
 }
 
-TEST(Store, IncrementsStartFromZeroAndRefuseOtherText) {
-  Store store;
-  EXPECT_EQ(increment(store, "n", 1), Reply{kOne});
-  EXPECT_EQ(increment(store, "n", -43), Reply{std::int64_t{-42}});
-  EXPECT_EQ(ask(store, QueryKind::value, {"n"}), value("-42"));
-  apply(store, set("word", "ten"));
-  EXPECT_EQ(increment(store, "word", 1),
-            Reply{Refusal{"ERR value is not an integer or out of range"}});
-  EXPECT_EQ(ask(store, QueryKind::value, {"word"}), value("ten"));
+TEST(Store, TimesEachCommandWithOneReadingOfTheClock) {
+  Instant now = {};
+  Store store{{.clock = [&] { return now = now + std::chrono::microseconds{7}; }}};
+  const Replies replies = apply_entry(store, batch_of_lines({"SET k v", "GET k"})).value();
+  EXPECT_EQ(replies.all.at(1).microseconds, 7U);
+  EXPECT_EQ(now - Instant{}, std::chrono::microseconds{21});
 }
 
-TEST(Store, IncrementsThatWouldOverflowChangeNothing) {
-  Store store;
-  apply(store, set("n", "9223372036854775807"));
-  EXPECT_EQ(increment(store, "n", 1), Reply{Refusal{"ERR increment or decrement would overflow"}});
-  EXPECT_EQ(ask(store, QueryKind::value, {"n"}), value("9223372036854775807"));
+TEST(Store, ReplacesAReplyThatWouldNeedTooMuchMemory) {
+  TestStore db;
+  db({"SADD", "s", std::string(1 << 20, 'm')});
+  const Replies replies =
+      db.as_entry(batch_of_lines({"SCARD s", "SRANDMEMBER s -100000", "INCR n"}));
+  EXPECT_THAT(shown_replies(replies),
+              testing::MatchesRegex("1 -ERR not executed: .* more than 256 MiB; .* 1"));
 }
 
-TEST(Store, CountsARepeatedKeyEachTimeAndDeletesItOnce) {
-  Store store;
-  apply(store, set("a", ""));
-  EXPECT_EQ(ask(store, QueryKind::exists, {"a", "a", "b"}), Reply{std::int64_t{2}});
-  const ByteView a = view_of("a");
-  EXPECT_EQ(apply(store, DeleteCommand{.keys = {a, a, view_of("b")}}), Reply{kOne});
-  EXPECT_EQ(store.key_count(), 0U);
+TEST(StoreRead, EndsAtItsBytesButNotInsideATransaction) {
+  TestStore db;
+  const SharedBytes batch = batch_of_lines({"GET a &", "GET b", "GET c"});
+  EXPECT_EQ(answer_of(db, batch, 1).value().all.size(), 2U);
+  EXPECT_EQ(answer_of(db, batch, 100).value().all.size(), 3U);
 }
 
-TEST(Store, SetsAndReadsSeveralKeys) {
-  Store store;
-  apply(store,
-        SetManyCommand{.pairs = {{view_of("a"), view_of("1")}, {view_of("a"), view_of("2")}}});
-  EXPECT_EQ(ask(store, QueryKind::values, {"a", "b"}),
-            (Reply{Values{SharedBytes::copy_of("2"), std::nullopt}}));
+TEST(StoreRead, ChangesNothingAndEndsBeforeACommandThatNeedsTheLog) {
+  TestStore db;
+  db("RPUSH l a");
+  const std::uint64_t before = db.digest();
+  const Replies replies = db.as_read(batch_of_lines({"LLEN l", "LLEN l &", "BLPOP l 0", "LLEN l"}));
+  EXPECT_EQ(replies.end, Replies::End::needs_log);
+  EXPECT_EQ(shown_replies(replies), "1");
+  EXPECT_EQ(db.digest(), before);
 }
 
-TEST(Store, AppendGrowsAValueUpToTheLimit) {
-  Store store;
-  const ByteView key = view_of("k");
-  EXPECT_EQ(apply(store, AppendCommand{.key = key, .value = view_of("ab")}),
-            Reply{std::int64_t{2}});
-  EXPECT_EQ(apply(store, AppendCommand{.key = key, .value = view_of("c")}), Reply{std::int64_t{3}});
-  EXPECT_EQ(ask(store, QueryKind::value, {"k"}), value("abc"));
-  const std::string large(kValueBytesMax - 2, 'x');
-  EXPECT_EQ(apply(store, AppendCommand{.key = key, .value = view_of(large)}),
-            Reply{Refusal{"ERR string exceeds maximum allowed size (proto-max-bulk-len)"}});
-  EXPECT_EQ(ask(store, QueryKind::length, {"k"}), Reply{std::int64_t{3}});
+TEST(Store, TellsThatTheLastCommandWaits) {
+  TestStore db;
+  const Replies read = db.as_read(batch_of_lines({"GET k", "BLPOP l 2", "GET k"}));
+  EXPECT_EQ(shown_replies(read), "nil nil");
+  EXPECT_EQ(read.end, Replies::End::waits);
+  EXPECT_EQ(read.wait.value().keys, Words{"l"});
+  EXPECT_EQ(db.as_entry(batch_of_lines({"INCR n", "BLPOP l 2"})).end, Replies::End::waits);
+  EXPECT_EQ(db.as_entry(batch_of_lines({"BLPOP l 2", "INCR n"})).end, Replies::End::done);
 }
 
-// As in Redis, the steps after a refused one run.
-TEST(Store, ATransactionRunsItsStepsInOrder) {
-  Store store;
-  const ByteView n = view_of("n");
-  const Reply reply =
-      apply(store, TransactionCommand{.steps = {set("word", "ten"), AddCommand{.key = n, .by = 5},
-                                                AddCommand{.key = view_of("word"), .by = 1},
-                                                QueryStep{.kind = QueryKind::value, .keys = {n}},
-                                                DeleteCommand{.keys = {n}}}});
-  EXPECT_EQ(reply, (Reply{Replies{.all = {Ok{}, std::int64_t{5},
-                                          Refusal{"ERR value is not an integer or out of range"},
-                                          SharedBytes::copy_of("5"), kOne}}}));
-  EXPECT_EQ(store.key_count(), 1U);
-}
-
-TEST(Store, SetsAndDeletesDependingOnTheValue) {
-  Store store;
-  const ByteView k = view_of("k");
-  const auto set_if = [&](SetWhen when, std::string_view compare) {
-    return apply(
-        store,
-        SetCommand{.key = k, .value = view_of("new"), .when = when, .compare = view_of(compare)});
-  };
-  const auto delete_if = [&](SetWhen when, std::string_view compare) {
-    return apply(store, DeleteCommand{.keys = {k}, .when = when, .compare = view_of(compare)});
-  };
-  EXPECT_EQ(set_if(SetWhen::equal, ""), Reply{Nil{}});
-  EXPECT_EQ(delete_if(SetWhen::unequal, "x"), Reply{std::int64_t{0}});
-  EXPECT_EQ(set_if(SetWhen::unequal, "x"), Reply{Ok{}});
-  EXPECT_EQ(set_if(SetWhen::unequal, "new"), Reply{Nil{}});
-  EXPECT_EQ(set_if(SetWhen::equal, "new"), Reply{Ok{}});
-  EXPECT_EQ(delete_if(SetWhen::equal, "old"), Reply{std::int64_t{0}});
-  EXPECT_EQ(delete_if(SetWhen::equal, "new"), Reply{kOne});
-  EXPECT_EQ(store.key_count(), 0U);
-}
-
-TEST(Store, ARenamedOrCopiedKeyTakesItsDeadlineAlong) {
-  Store store;
-  const ByteView a = view_of("a");
-  const ByteView b = view_of("b");
-  apply(store, SetCommand{.key = a,
-                          .value = view_of("v"),
-                          .expiry = {.kind = ExpiryKind::at, .milliseconds = 9000}});
-  EXPECT_EQ(apply(store, CopyCommand{.from = a, .to = b}), Reply{kOne});
-  EXPECT_EQ(apply(store, CopyCommand{.from = a, .to = b}), Reply{std::int64_t{0}});
-  EXPECT_EQ(apply(store, RenameCommand{.from = b, .to = view_of("c")}), Reply{Ok{}});
-  EXPECT_EQ(ask(store, QueryKind::deadline_seconds, {"c"}), Reply{std::int64_t{9}});
-  EXPECT_EQ(apply(store, RenameCommand{.from = b, .to = a}), Reply{Refusal{"ERR no such key"}});
-  EXPECT_EQ(store.key_count(), 2U);
-}
-
-TEST(Store, FreesTheMemoryOfAllKeysWithTheNextEntries) {
-  Store store;
-  for (int key = 0; key < 30000; ++key) {
-    const std::string name = std::to_string(key);
-    apply(store, set(name, "v"));
+TEST(Store, FreesTheMemoryOfDeletedKeysWithTheNextEntries) {
+  Words many = {"MSET"};
+  for (int number = 0; number < 20'000; ++number)
+    many.push_back(std::to_string(number));
+  for (const char* const removal : {"FLUSHALL", "DEL 0"}) {
+    TestStore db;
+    many.front() = removal[0] == 'F' ? "MSET" : "SADD";
+    db(many);
+    db(removal);
+    EXPECT_EQ(db.store.bytes(), 0U);
+    int entries = 0;
+    for (; db.store.figures().next_deadline && entries < 100; ++entries)
+      db.as_entry(batch_of_lines({}));
+    EXPECT_THAT(entries, testing::AllOf(testing::Gt(0), testing::Lt(100))) << removal;
   }
-  apply(store, FlushCommand{});
-  EXPECT_EQ(store.key_count(), 0U);
-  EXPECT_EQ(store.bytes(), 0U);
-  int entries = 0;
-  for (; store.next_deadline(); ++entries)
-    apply(store, ExpireCommand{});
-  EXPECT_GT(entries, 10);
-  EXPECT_LT(entries, 100);
 }
 
-TEST(Store, SetsOnlyWantedResponses) {
-  Store store;
-  const SharedBytes bytes = encode_command(set("k", "v"));
-  const Committed entry{.index = LogIndex{1}, .command = bytes};
-  NoneWanted responses;
-  store.apply({&entry, 1}, responses);
-  EXPECT_EQ(responses.count, 0);
-  EXPECT_EQ(store.key_count(), 1U);
+TEST(Store, SamplesKeysWithTheirUse) {
+  TestStore db;
+  db("SET idle v EX 1000");
+  db.context.database = 3;
+  db("SET used v");
+  db.pass(90'000);
+  const SharedBytes get = db.batch_of({{"GET", "used"}});
+  db.store.read([&](Store::Reader& reader) {
+    reader.touch(get, wall_time(db.now));
+    std::set<std::string> seen;
+    for (const Store::Sample& one : reader.sample(50, false, wall_time(db.now))) {
+      seen.insert(one.key);
+      EXPECT_EQ(one.idle_seconds, one.database == 3 ? 0 : 90);
+    }
+    EXPECT_EQ(seen.size(), 2U);
+    EXPECT_THAT(reader.sample(9, true, wall_time(db.now)),
+                testing::Each(testing::Field(&Store::Sample::key, "idle")));
+  });
 }
 
-TEST(Store, CountsQueriesAsCommandsAlsoIfNoReplyIsWanted) {
-  const QueryStep get{.keys = {view_of("k")}};
-  const SharedBytes bytes = encode_command(TransactionCommand{.steps = {FlushCommand{}, get, get}});
-  const Committed entry{.index = LogIndex{1}, .command = bytes};
-  Store store;
-  NoneWanted responses;
-  store.apply({&entry, 1}, responses);
-  EXPECT_EQ(store.applied_counts().commands, 3U);
+TEST(Store, ScansEachKeyThatStaysOnceWhileOthersComeAndGo) {
+  TestStore db;
+  for (int number = 0; number < 300; ++number)
+    db({"SET",
+        number % 3 == 0 ? with_common_hash("k" + std::to_string(number))
+                        : "k" + std::to_string(number),
+        "v"});
+  std::size_t found = 0;
+  std::string cursor = "0";
+  do {
+    const std::string page = db.resp({"SCAN", cursor, "MATCH", "k*", "COUNT", "7"});
+    const std::size_t start = page.find('\n', page.find('$')) + 1;
+    cursor = page.substr(start, page.find('\r', start) - start);
+    found += std::stoul(page.substr(page.find('*', start) + 1));
+    db({"SET", "other" + cursor, "v", "PX", "3"});
+    db.pass(1);
+  } while (cursor != "0");
+  EXPECT_EQ(found, 300U);
 }
 
-TEST(Store, CountsTheWorkOfQueriesBeforeAWriteAlsoIfNoReplyIsWanted) {
-  const std::string text(2000, 'x');  // LCS refuses it quickly, and counts its limit as work
-  const ByteView key = view_of("k");
-  TransactionCommand command;
-  command.steps.assign(kWorkMax / kCommonSubsequenceCellsMax,
-                       QueryStep{.kind = QueryKind::common_length, .keys = {key, key}});
-  command.steps.emplace_back(SetRangeCommand{.key = view_of("refused"), .value = key});
-  command.steps.emplace_back(SetCommand{.key = view_of("set"), .value = key});
-  const SharedBytes bytes = encode_command(command);
-  const Committed entry{.index = LogIndex{2}, .command = bytes};
-  Store store;
-  apply(store, set("k", text));
-  NoneWanted responses;
-  store.apply({&entry, 1}, responses);
-  EXPECT_EQ(ask(store, QueryKind::value, {"refused"}), Reply{Nil{}});
-  EXPECT_EQ(ask(store, QueryKind::value, {"set"}), value("k"));
-}
-
-// To skip the command would make this server differ from newer ones.
-TEST(Store, StopsAtACommandOfANewerVersion) {
-  Store store;
-  apply(store, set("k", "v"));
-  const Committed entry{.index = LogIndex{7}, .command = view_of("\x7f")};
-  AllWanted responses{1};
-  store.apply({&entry, 1}, responses);
-  ASSERT_TRUE(store.failure());
-  EXPECT_THAT(store.failure()->detail, HasSubstr("entry 7"));
-
-  EXPECT_THAT(std::get<Refusal>(apply(store, set("k", "w"))).text, HasSubstr("has stopped"));
-  EXPECT_THAT(std::get<Refusal>(ask(store, QueryKind::value, {"k"})).text, HasSubstr("entry 7"));
-  EXPECT_FALSE(store.snapshot());
-}
-
-// The commands are committed. `ERR` would tell a client that they were not executed.
-TEST(Store, ReportsItsStopOnceAndLeavesTheOutcomeOfLaterCommandsOpen) {
+// To skip the entry would make this server differ from newer ones.
+TEST(Store, StopsAtAnEntryOfANewerVersionAndReportsThatOnce) {
   std::vector<Error> reasons;
-  Store store{[&](Error why) { reasons.push_back(std::move(why)); }};
-  apply(store, set("k", "v"));
-  EXPECT_TRUE(reasons.empty());
-  const Committed entry{.index = LogIndex{7}, .command = view_of("\x7f")};
-  AllWanted responses{1};
-  store.apply({&entry, 1}, responses);
-
-  EXPECT_THAT(std::get<Refusal>(apply(store, set("k", "w"))).text,
-              testing::StartsWith("TIMEOUT outcome unknown"));
-  EXPECT_THAT(std::get<Refusal>(ask(store, QueryKind::value, {"k"})).text,
-              testing::StartsWith("CLUSTERDOWN not executed"));
+  Store store{{.stopped = [&](Error why) { reasons.push_back(std::move(why)); }}};
+  EXPECT_EQ(apply_entry(store, view_of("\x7f"), 7).error().code, Errc::unsupported_protocol);
+  EXPECT_FALSE(apply_entry(store, batch_of_lines({"SET k v"}), 8));
+  // The entry is committed. `ERR` would tell a client that it was not executed.
+  EXPECT_THAT(std::get<level1::Refusal>(apply_entry<level1::Reply>(store, old_set("k", ""))).text,
+              StartsWith("TIMEOUT outcome unknown"));
+  store.read([](Store::Reader& reader) { EXPECT_FALSE(reader.answer(batch_of_lines({}), {}, 1)); });
+  EXPECT_FALSE(store.snapshot());
   ASSERT_EQ(reasons.size(), 1U);
   EXPECT_THAT(reasons.front().detail, HasSubstr("entry 7"));
 }
 
-TEST(Store, RefusesADamagedCommandAndRunsTheNextOne) {
+TEST(Store, RefusesADamagedEntryAndRunsTheNextOne) {
   Store store;
-  const Committed entry{.index = LogIndex{1}, .command = view_of(std::string_view{"\1\0\0", 3})};
-  AllWanted responses{1};
-  store.apply({&entry, 1}, responses);
-  EXPECT_THAT(std::get<Refusal>(std::any_cast<Reply>(responses.responses[0])).text,
-              HasSubstr("cannot be decoded"));
-  EXPECT_EQ(apply(store, set("k", "v")), Reply{Ok{}});
+  EXPECT_EQ(apply_entry(store, view_of("\3\2")).error().code, Errc::corrupt);
+  EXPECT_TRUE(apply_entry(store, batch_of_lines({"SET k v"}), 2));
+}
+
+TEST(Store, RefusesEntriesOfLevel1AfterTheFirstBatchAlsoAfterARestore) {
+  Store store;
+  EXPECT_EQ(apply_entry<level1::Reply>(store, old_set("k", "old")), level1::Reply{level1::Ok{}});
+  EXPECT_EQ(store.figures().level, 1U);
+  EXPECT_EQ(shown_replies(apply_entry(store, batch_of_lines({"GET k"}), 2).value()), "'old'");
+  Store restored;
+  ASSERT_TRUE(restore_from(restored, snapshot_of(store)));
+  EXPECT_EQ(restored.figures().level, 2U);
+  const auto reply = apply_entry<level1::Reply>(restored, old_set("other", "v"), 3);
+  EXPECT_THAT(std::get<level1::Refusal>(reply).text, StartsWith("TRYAGAIN"));
+  EXPECT_EQ(restored.figures().all.keys, 1U);
+}
+
+// Goal: a store whose data does not fit says so before the kernel kills its process.
+struct SmallStore : ::testing::Test {
+  static bool fill(Store& into, const std::string& key) {
+    return apply_entry(into, batch_of_lines({"SETRANGE " + key + " 600000 x"})).has_value();
+  }
+  Result<void> restore_with(const Words& keys) {
+    Store other;
+    for (const std::string& key : keys)
+      fill(other, key);
+    return restore_from(store, snapshot_of(other));
+  }
+
+  std::string why = {};
+  Store store{
+      {.stopped = [this](Error error) { why = std::move(error.detail); }, .capacity = 1'000'000}};
+};
+
+TEST_F(SmallStore, StopsInALogThatDoesNotFit) {
+  EXPECT_TRUE(fill(store, "a"));
+  EXPECT_EQ(why, "");
+  EXPECT_TRUE(fill(store, "b"));
+  EXPECT_FALSE(fill(store, "c"));
+  EXPECT_THAT(why, HasSubstr("start the server with more memory"));
+}
+
+TEST_F(SmallStore, RefusesASnapshotThatDoesNotFitAndAllOlderOnes) {
+  EXPECT_EQ(restore_with({"a", "b", "c"}).error().code, Errc::invalid_config);
+  EXPECT_THAT(why, StartsWith("the snapshot needs more"));
+  EXPECT_FALSE(restore_with({}));
+}
+
+TEST_F(SmallStore, CountsItsPresentDataDuringARestore) {
+  ASSERT_TRUE(restore_with({"a"}));
+  EXPECT_FALSE(restore_with({"b"}));
+  EXPECT_THAT(why, HasSubstr("together with the present data"));
 }
 
 }  // namespace

@@ -1,132 +1,126 @@
 #include <gtest/gtest.h>
 
+#include <ranges>
 #include <string>
 
-#include "kv/level1/test_support.hpp"
+#include "kv/test_entries.hpp"
 
-// Transactions that watch keys. As in Redis, one runs only if no client has changed the key since
-// WATCH, even if its value is the same again.
+// As in Redis, a transaction runs only if no client has changed a watched key since WATCH, even if
+// its value is the same again.
 
 namespace proa::kv {
 namespace {
 
-constexpr WallTime watch_second(std::int64_t number) { return {.unix_seconds = number}; }
-
-class WatchedKeys : public ::testing::Test {
- public:
-  WatchedKeys() { run(ExpireCommand{}); }
-
-  Reply run(const Command& command, std::int64_t at = 100) {
-    return apply(store, command, LogIndex{++index}, watch_second(at));
+struct WatchingStore : TestStore {
+  void run_lines(std::string_view lines) {
+    for (const auto line : std::views::split(lines, ','))
+      ASSERT_FALSE((*this)(std::string_view{line}).starts_with('-'));
   }
-  void set(std::string_view key, Expiry expiry = {}) {
-    run(SetCommand{.key = view_of(key), .value = view_of("v"), .expiry = expiry});
-  }
-  void remove(std::string_view key) { run(DeleteCommand{.keys = {view_of(key)}}); }
-  void watch(const std::string& key = "k") {
-    version = std::get<std::int64_t>(ask(store, QueryKind::modified, {key}));
-  }
-  bool executes(std::int64_t at = 100) {
-    const Reply reply =
-        run(TransactionCommand{.watched = {{.key = view_of("k"), .version = version}}}, at);
-    return reply != Reply{Nil{}};
+  void watch() { version = std::stoll((*this)("WATCH k").substr(1)); }
+  bool executes() {
+    const WatchedKey key{.key = "k", .version = version};
+    const SharedBytes batch = batch_of_lines({"GET k"}, {&key, 1});
+    const Replies::End of_read = as_read(batch).end;
+    EXPECT_EQ(as_entry(batch).end, of_read);
+    return of_read == Replies::End::done;
   }
 
-  Store store;
-  std::uint64_t index = 0;
   std::int64_t version = 0;
 };
 
-TEST_F(WatchedKeys, CountAsChangedAfterTheRestoreOfABackup) {
-  for (const bool exists : {false, true}) {
-    if (exists) set("k");
-    watch();
-    const std::string backup = snapshot_of(store);
-    StringSource source{backup};
-    ASSERT_TRUE(store.restore_at(source, kClockMax, LogIndex{++index}));
-    EXPECT_FALSE(executes());
-    watch();
-    EXPECT_TRUE(executes());
+TEST(WatchedKeys, StopATransactionOnlyIfTheyHaveChanged) {
+  struct Case {
+    const char* before = "";
+    const char* between = "";
+    bool executes = false;
+  };
+  for (const Case& one : std::initializer_list<Case>{
+           {"", "SET other v,DEL other,SREM k x,HDEL k f,LPUSHX k x", true},
+           {"SET k v", "SET other v,SETNX k w,SWAPDB 1 2,SWAPDB 0 0,COPY k k DB 1", true},
+           {"SADD k x", "SADD k x,SREM k y", true},
+           {"XADD k 1 f v", "XGROUP CREATE k g 0", true},
+           {"SET other v", "FLUSHALL", true},
+           {"", "SET k v"},
+           {"SET k v", "SET k v"},
+           {"SET k v", "SETBIT k 0 1"},
+           {"SADD k x", "SADD k y"},
+           {"SADD k x", "EXPIRE k 100"},
+           {"SET k v", "DEL k"},
+           {"SET k v", "FLUSHDB"},
+           {"SET k v", "MOVE k 1"},
+           {"SET k v", "SWAPDB 0 1,SWAPDB 0 1"},
+           {"SET k v,MOVE k 1", "SWAPDB 0 1,DEL k"},
+           {"", "SET k v,DEL k"},
+           {"", "RPUSH k x,LPOP k"},
+           {"", "SET k v,FLUSHDB"},
+           {"", "SET k v,RENAME k other"},
+           {"", "SET k v,PEXPIREAT k 1"}}) {
+    SCOPED_TRACE(std::string{one.before} + " | " + one.between);
+    WatchingStore db;
+    db.run_lines(one.before);
+    db.watch();
+    db.run_lines(one.between);
+    EXPECT_EQ(db.executes(), one.executes);
+    db.reload();
+    EXPECT_EQ(db.executes(), one.executes);
+    db.watch();
+    EXPECT_TRUE(db.executes());
   }
 }
 
-TEST_F(WatchedKeys, LetATransactionRunIfTheyAreUnchanged) {
-  watch();
-  set("another");
-  remove("another");
-  EXPECT_TRUE(executes());
-  set("k");
-  watch();
-  EXPECT_EQ(version, static_cast<std::int64_t>(index));
-  set("another");
-  EXPECT_TRUE(executes());
-}
-
-TEST_F(WatchedKeys, StopATransactionIfTheyAreSetOrDeleted) {
-  watch();
-  set("k");
-  EXPECT_FALSE(executes());
-  watch();
-  set("k");
-  EXPECT_FALSE(executes());
-  watch();
-  remove("k");
-  EXPECT_FALSE(executes());
-}
-
-TEST_F(WatchedKeys, StopATransactionIfTheyAreSetAndDeletedAgain) {
-  for (const Command& removal :
-       {Command{DeleteCommand{.keys = {view_of("k")}}}, Command{FlushCommand{}},
-        Command{RenameCommand{.from = view_of("k"), .to = view_of("l")}},
-        Command{SetDeadlineCommand{.key = view_of("k"), .expiry = {.kind = ExpiryKind::at}}}}) {
-    watch();
-    set("k");
-    run(removal);
-    EXPECT_FALSE(executes()) << removal.index();
-    watch();
-    EXPECT_TRUE(executes()) << removal.index();
+TEST(WatchedKeys, StopATransactionIfTheyOrTheirFieldsExpire) {
+  for (const char* const lines : {"SET k v PX 5", "HSET k a 1 b 2,HPEXPIRE k 5 FIELDS 1 a"}) {
+    WatchingStore db;
+    db.run_lines(lines);
+    db.watch();
+    db.pass(4);
+    EXPECT_TRUE(db.executes());
+    db.pass(1);
+    EXPECT_FALSE(db.executes());
   }
-  watch();
-  set("k", {.kind = ExpiryKind::at, .milliseconds = 1});
-  EXPECT_FALSE(executes());
-}
-
-TEST_F(WatchedKeys, StopATransactionIfTheyExpire) {
-  set("k", {.kind = ExpiryKind::after, .milliseconds = 5000});
-  watch();
-  EXPECT_TRUE(executes(104));
-  EXPECT_FALSE(executes(105));
-
-  watch();
-  set("k", {.kind = ExpiryKind::after, .milliseconds = 5000});
-  EXPECT_FALSE(executes(200));
 }
 
 // The memory of an expired key is freed later, which is no change.
-TEST_F(WatchedKeys, MayHaveExpiredBefore) {
-  const Expiry soon{.kind = ExpiryKind::after, .milliseconds = 1000};
+TEST(WatchedKeys, MayHaveExpiredBefore) {
+  WatchingStore db;
   for (int key = 0; key < 300; ++key)
-    set("a" + std::to_string(key), soon);
-  set("k", {.kind = ExpiryKind::after, .milliseconds = 1001});
-  run(ExpireCommand{}, 200);
-  ASSERT_GT(store.key_count(), 17U);
-  watch();
-  EXPECT_TRUE(executes(200));
-  while (store.key_count() > 0)
-    run(ExpireCommand{}, 200);
-  EXPECT_TRUE(executes(200));
+    db({"SET", std::to_string(key), "v", "PX", "1"});
+  db("SET k v PX 2");
+  db.pass(2);
+  db.watch();
+  ASSERT_GT(db.store.figures().all.keys, 20U);
+  while (db.store.figures().all.keys > 0)
+    ASSERT_TRUE(db.executes());
+}
+
+TEST(WatchedKeys, CountAsChangedAfterTheRestoreOfABackup) {
+  WatchingStore db;
+  for (const char* const line : {"DEL k", "SET k v"}) {
+    db(line);
+    db.watch();
+    const std::string backup = snapshot_of(db.store);
+    StringSource source{backup};
+    db.index = next(db.index);
+    ASSERT_TRUE(db.store.restore_at(source, kClockMax, db.index));
+    EXPECT_FALSE(db.executes());
+    db.watch();
+    EXPECT_TRUE(db.executes());
+  }
 }
 
 // Servers that know only version 1 store no deletions.
-TEST(WatchedKey, NeedsAnEntryOfTheLogBeforeTheStoreRemembersDeletions) {
+TEST(WatchedKeys, ThatAreAbsentNeedAnEntryBeforeTheStoreRemembersDeletions) {
   Store store;
-  const Query query{.kind = QueryKind::modified, .keys = {SharedBytes::copy_of("k")}};
-  apply(store, SetCommand{.key = view_of("k")}, LogIndex{5});
-  EXPECT_EQ(store.answer(query, watch_second(1)), Reply{std::int64_t{5}});
-  apply(store, DeleteCommand{.keys = {view_of("k")}}, LogIndex{6});
-  EXPECT_EQ(store.answer(query, watch_second(1)), std::nullopt);
-  apply(store, ExpireCommand{}, LogIndex{7});
-  EXPECT_EQ(store.answer(query, watch_second(1)), Reply{std::int64_t{-6}});
+  const auto watch = [&](std::string_view line) {
+    std::optional<Replies> replies;
+    store.read([&](Store::Reader& from) { replies = *from.answer(batch_of_lines({line}), {}, 9); });
+    return replies ? shown(replies->bytes.text) : "needs an entry";
+  };
+  apply_entry<level1::Reply>(store, oldest_set("k", "v"), 5);
+  EXPECT_EQ(watch("WATCH k"), "[5]");
+  EXPECT_EQ(watch("WATCH absent"), "needs an entry");
+  ASSERT_TRUE(apply_entry(store, batch_of_lines({}), 7));
+  EXPECT_EQ(watch("WATCH absent"), "[-6]");
 }
 
 }  // namespace

@@ -4,18 +4,18 @@
 #include <string>
 #include <thread>
 
-#include "kv/level1/test_support.hpp"
+#include "kv/test_entries.hpp"
 #include "proa/base/random.hpp"
 
-// Goal: snapshots and queries see the state between two commands, also while commands run. Method:
-// each command writes the same number to a fixed and to a random key. Other threads write and
-// restore snapshots and read the store.
+// Goal: snapshots and queries see the state between two entries, also while entries run. Method:
+// each entry writes the same number to a fixed key, a random key and a list. Other threads write
+// and restore snapshots and read the store.
 
 namespace proa::kv {
 namespace {
 
-constexpr std::uint64_t kCommands = 8000;
-constexpr std::uint64_t kKeys = 3000;
+constexpr std::uint64_t kCommands = 4000;
+constexpr std::uint64_t kKeys = 1200;
 constexpr std::uint64_t kCommandsPerSnapshot = 200;
 
 class StoreThreads : public ::testing::Test {
@@ -26,10 +26,10 @@ class StoreThreads : public ::testing::Test {
     for (std::uint64_t number = 1; number <= kCommands; ++number) {
       const std::string text = std::to_string(number);
       const std::string key = "key" + std::to_string(random.below(kKeys));
-      apply(store_,
-            SetManyCommand{
-                .pairs = {{view_of("newest"), view_of(text)}, {view_of(key), view_of(text)}}},
-            LogIndex{number});
+      const SharedBytes batch =
+          batch_of_lines({"SET newest " + text, "SET " + key + " " + text, "RPUSH list " + text,
+                          "SETRANGE long 3000 " + text});
+      ASSERT_TRUE(apply_entry(store_, batch, number));
       if (number % kCommandsPerSnapshot == 0) take_snapshot();
     }
     done_ = true;
@@ -64,25 +64,29 @@ class StoreThreads : public ::testing::Test {
     Store restored;
     StringSource source{snapshot};
     ASSERT_TRUE(restored.restore(source));
-    const std::int64_t newest = number_of(restored, "newest");
+    const std::int64_t newest = number_of(restored, "GET newest");
     ASSERT_EQ(newest % static_cast<std::int64_t>(kCommandsPerSnapshot), 0);
+    ASSERT_EQ(number_of(restored, "LINDEX list -1"), newest);
+    ASSERT_EQ(number_of(restored, "GETRANGE long 3000 -1"), newest);
     std::int64_t highest = 0;
     for (std::uint64_t key = 0; key < kKeys; ++key)
-      highest = std::max(highest, number_of(restored, "key" + std::to_string(key)));
+      highest = std::max(highest, number_of(restored, "GET key" + std::to_string(key)));
     ASSERT_EQ(highest, newest);
   }
 
-  static std::int64_t number_of(const Store& store, const std::string& key) {
-    const Reply reply = ask(store, QueryKind::value, {key});
-    const auto* const text = std::get_if<SharedBytes>(&reply);
-    return text == nullptr ? 0 : std::stoll(std::string{text_of(*text)});
+  static std::int64_t number_of(const Store& store, const std::string& line) {
+    std::string reply;
+    store.read([&](Store::Reader& reader) {
+      reply = shown(reader.answer(batch_of_lines({line}), {}, 1).value().value().bytes.text);
+    });
+    return reply == "nil" ? 0 : std::stoll(reply.substr(1));
   }
 
   /// Runs on the loop.
   void read() {
     std::int64_t last = 0;
     while (!done_) {
-      const std::int64_t now = number_of(store_, "newest");
+      const std::int64_t now = number_of(store_, "GET newest");
       ASSERT_GE(now, last);
       last = now;
     }
@@ -110,18 +114,18 @@ TEST(StoreInABatch, GivesItsFiguresAndRefusesATriedRead) {
     bool wanted(std::size_t) const override { return true; }
     void set(std::size_t, std::any) override {
       std::thread{[this] {
-        EXPECT_EQ(store.key_count(), 1U);
-        EXPECT_EQ(store.next_deadline(), std::nullopt);
-        EXPECT_EQ(store.try_read([](Store::Reader) { return 1; }), std::nullopt);
+        EXPECT_EQ(store.figures().all.keys, 1U);
+        EXPECT_TRUE(store.settings()->changed.empty());
+        EXPECT_FALSE(store.try_read([](Store::Reader&) {}));
       }}.join();
     }
     Store store;
   } asking;
-  apply(asking.store, SetCommand{.key = view_of("a")});
-  const SharedBytes command = encode_command(SetCommand{.key = view_of("b")});
+  ASSERT_TRUE(apply_entry(asking.store, batch_of_lines({"SET a v"})));
+  const SharedBytes command = batch_of_lines({"SET b v"});
   const Committed entry{.index = LogIndex{2}, .command = command};
   asking.store.apply({&entry, 1}, asking);
-  EXPECT_EQ(asking.store.key_count(), 2U);
+  EXPECT_EQ(asking.store.figures().all.keys, 2U);
 }
 
 }  // namespace
