@@ -1,12 +1,14 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstdlib>
 #include <map>
 #include <memory>
 #include <string>
 
 #include "kv/commands/command_table.hpp"
+#include "kv/floating.hpp"
 #include "kv/integer.hpp"
 #include "tests/kv/random_commands.hpp"
 #include "tests/kv/reference_server.hpp"
@@ -47,9 +49,31 @@ bool have_same_elements(const std::string& ours, const std::string& theirs) {
   return ours.front() == theirs.front() && first == second;
 }
 
+/// Redis may print more digits for the same score, and keeps -0 in a large set. The last bits of a
+/// stored distance depend on its libm.
+bool have_same_scores(const std::string& ours, const std::string& theirs) {
+  const auto score_in = [](std::string token) {
+    std::erase_if(token, [](char one) { return one == '\'' || one == 'd'; });
+    return parse_double(token);
+  };
+  const auto is_same = [&](const std::string& a, const std::string& b) {
+    const auto first = score_in(a);
+    const auto second = score_in(b);
+    if (!first || !second || a.ends_with('d') != b.ends_with('d')) return a == b;
+    const double margin = std::abs(*first) < 1e9 ? std::abs(*first) * 1e-15 : 0;
+    return *first == *second || std::abs(*first - *second) <= margin;
+  };
+  return ours.front() == theirs.front() &&
+         std::ranges::count(ours, '*') == std::ranges::count(theirs, '*') &&
+         std::ranges::equal(tokens_of(ours), tokens_of(theirs), is_same);
+}
+
 bool is_same_reply(std::string_view name, const std::string& ours, const std::string& theirs) {
   if (ours == theirs) return true;
   if (ours.starts_with('-') || theirs.starts_with('-')) return false;
+  const bool has_scores =
+      name.starts_with('z') || name.starts_with("bz") || name.starts_with("geo");
+  if (has_scores && have_same_scores(ours, theirs)) return true;
   if (name.contains("ttl") || name.contains("expiretime") || name == "xpending" ||
       name.starts_with("xinfo") || name == "xreadgroup") {
     return are_close_in_time(ours, theirs);
@@ -68,6 +92,8 @@ bool is_same_reply(std::string_view name, const std::string& ours, const std::st
 
 /// These depend on how Redis stores a value. dump_exchange_test.cpp compares dumps.
 bool is_comparable(const Command& row, const Words& words) {
+  // Elements with equal weights then have no defined order.
+  if (std::ranges::contains(words, "BY") && std::ranges::contains(words, "ALPHA")) return false;
   // In a short list, Redis 8.8 accepts an index near 2^63 for LSET.
   if (row.name == "lset" && words.size() > 2 && words[2].size() > 10) return false;
   return !is_among(row.name, "dump restore memory|usage") && !row.name.starts_with("object") &&
