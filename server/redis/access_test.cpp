@@ -2,8 +2,8 @@
 
 #include "server/redis/access.hpp"
 
-#include "server/redis/command_table.hpp"
 #include "server/redis/redis_fixture_test.hpp"
+#include "server/redis/server_command.hpp"
 
 namespace proa::server {
 namespace {
@@ -51,19 +51,17 @@ TEST_F(RedisServerTest, WithoutAPasswordAnotherMachineGetsAnExplanationAndNothin
 
 TEST_F(WithPassword, OnlyFourCommandsWorkBeforeTheLogin) {
   Client& client = connect();
-  for (const auto commands : {all_commands(), all_subcommands()}) {
-    for (const CommandSpec& command : commands) {
-      std::string name{command.name};
-      if (name == "auth" || name == "hello" || name == "quit" || name == "reset") continue;
-      const auto words = 1 + std::ranges::count(name, '|');
-      std::ranges::replace(name, '|', ' ');
-      const auto more = static_cast<std::size_t>(std::abs(command.arity) - words);
-      EXPECT_THAT(ask(client, name + repeated(" 1", more) + "\r\n"),
-                  AnyOf(kNoAuth, StartsWith("-ERR unknown subcommand"),
-                        "-EXECABORT Transaction discarded because of: NOAUTH Authentication "
-                        "required.\r\n"))
-          << name;
-    }
+  for (const kv::Command* const row : all_commands().rows()) {
+    std::string name{row->name};
+    if (name == "auth" || name == "hello" || name == "quit" || name == "reset") continue;
+    const auto words = 1 + std::ranges::count(name, '|');
+    std::ranges::replace(name, '|', ' ');
+    const auto more = static_cast<std::size_t>(std::abs(row->arity) - words);
+    EXPECT_THAT(ask(client, name + repeated(" 1", more) + "\r\n"),
+                AnyOf(kNoAuth, StartsWith("-ERR unknown subcommand"),
+                      "-EXECABORT Transaction discarded because of: NOAUTH Authentication "
+                      "required.\r\n"))
+        << name;
   }
   EXPECT_TRUE(replica->write_batches.empty() && replica->read_batches.empty());
 }

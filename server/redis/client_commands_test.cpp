@@ -180,7 +180,7 @@ TEST_F(ClientCommands, AnswerAsRedis) {
   EXPECT_EQ(ask(client,
                 "CLIENT SETNAME a\r\nCLIENT GETNAME\r\nCLIENT SETNAME \"\"\r\nCLIENT GETNAME\r\n"),
             "+OK\r\n$1\r\na\r\n+OK\r\n$-1\r\n");
-  EXPECT_THAT(ask(client, "CLIENT HELP\r\n"), HasSubstr("+KILL\r\n+    "));
+  EXPECT_THAT(ask(client, "CLIENT HELP\r\n"), HasSubstr("+ID\r\n+    "));
 }
 
 TEST_F(ClientCommands, UnreadRepliesToLocalCommandsOfATransactionCountAsMemory) {
@@ -300,18 +300,14 @@ TEST_F(ClientCommands, TheDumpOfTheLargestValueCanBeRestored) {
               HasSubstr("-ERR string exceeds maximum allowed size"));
 }
 
-TEST_F(ClientCommands, ReadsThatAreGivenBackWaitForTheClientAndLeaveItIdle) {
+TEST_F(ClientCommands, TheRestOfAReadWaitsForTheClientAndLeavesItIdle) {
   start({.unsent_bytes_max = 1000, .idle_max = 10s});
   Client& client = connect();
   ask(client, "SETRANGE k 500000 x\r\n");
   client.reads = false;
   send(client, "GET k\r\nDUMP k\r\nDUMP k\r\nDUMP k\r\n");
-  ASSERT_GE(replica->reads.size(), 2U);
-  std::vector<Read> rest = std::exchange(replica->reads, {});
-  rest.front().done(replica->store.answer(rest.front().query));
-  rest.erase(rest.begin());
-  auto give_back = std::exchange(rest.front().give_back, {});
-  give_back(std::move(rest));
+  replica->read_reply_bytes = 1;
+  answer();
   run_for(21s);
   EXPECT_THAT(replica->reads, IsEmpty());
   EXPECT_THAT(ask(connect(), "CLIENT LIST\r\n"), Not(HasSubstr("id=1 ")));

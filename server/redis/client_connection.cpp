@@ -98,6 +98,12 @@ void ClientConnection::go_on() {
     closing_.end_once_delivered();
 }
 
+/// Of the next batch.
+std::size_t ClientConnection::requests_max() const {
+  const ServerContext& server = *session_.server;
+  return std::min(server.options.commands_in_flight_max, server.open_batches->share());
+}
+
 void ClientConnection::form_batch() {
   is_paused_ = false;
   needs_bytes_ = !reader_.has_request() && unread_bytes() == 0;
@@ -106,9 +112,7 @@ void ClientConnection::form_batch() {
   memory_.count();
   server.memory.check(*server.replica, session_.active_at);
   step_bytes_ = unread_bytes();  // a pipeline waits as a whole, so that it stays one batch
-  const std::size_t requests_max =
-      std::min(server.options.commands_in_flight_max, server.open_batches->share());
-  for (std::size_t requests = 0; requests < requests_max; ++requests) {
+  for (std::size_t left = requests_max(); left > 0; --left) {
     if (outbox_.bytes() + batch_.reply_bytes() >= memory_.unsent_bytes_max()) {
       if (reader_.discards() && stream_.awaits_room()) finish();
       return;
@@ -190,8 +194,8 @@ void ClientConnection::await_input() {
   } else if (stream_.awaits_room() && outbox_.bytes() >= memory_.unsent_bytes_max()) {
     memory_.may_store_requests() ? await_bytes() : memory_.watch_silence();
   } else if (batch_.has_open_requests()) {
-    const std::size_t ahead = std::min(
-        kBytesAheadPerRequest * session_.server->open_batches->share(), ClientBatch::kBytesMax);
+    const std::size_t ahead =
+        std::min(kBytesAheadPerRequest * requests_max(), ClientBatch::kBytesMax);
     if (unread_bytes() < ahead) await_bytes();
   }
 }

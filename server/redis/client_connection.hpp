@@ -78,6 +78,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void flush();
   void write_replies();
   void go_on();
+  std::size_t requests_max() const;
   void form_batch();
   bool handle_next_request();
   bool on_incomplete_request();

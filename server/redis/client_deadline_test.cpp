@@ -8,7 +8,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::StartsWith;
 
-struct SlowCluster : RedisServerTest {
+struct SlowCluster : WholePipelineTest {
   Client& begin(std::string_view requests) {
     answer_limit = RedisServerOptions{}.answer_limit;
     start();
@@ -58,7 +58,7 @@ TEST_F(SlowCluster, RequestsBehindAnOverdueOneEndWithIt) {
   Client& client = begin("GET a\r\n");
   settle();
   send(client, "INCR n\r\n");
-  send(client, "INCR n\r\nPING\r\n");  // these stay in the socket
+  send(client, "INCR n\r\nPING\r\n");
   pass(kPromised - std::chrono::milliseconds{150});
   EXPECT_THAT(words(client), ElementsAre("-TRYAGAIN", "-TRYAGAIN", "-TRYAGAIN", "+PONG"));
   EXPECT_EQ(ask(client, "INCR n\r\n"), ":1\r\n");
@@ -91,9 +91,7 @@ TEST_F(SlowCluster, ALargeRequestGetsMoreTime) {
 
 TEST_F(SlowCluster, APipelineThatAdvancesIsNotEnded) {
   Client& client = begin(repeated("WATCH k\r\n", 80));
-  for (int round = 0; round < 81; ++round)
-    answer();
-  EXPECT_EQ(client.received, repeated("+OK\r\n", 80));
+  EXPECT_EQ(ask(client, ""), repeated("+OK\r\n", 80));
 }
 
 TEST_F(SlowCluster, SaveAndTheRequestsBehindItTakeTheirTime) {
@@ -126,6 +124,19 @@ TEST_F(SlowCluster, AHeldWriteOfAHalfClosedConnectionIsExecuted) {
   pass(kSecond);
   answer();
   EXPECT_EQ(client.received, ":1\r\n");
+}
+
+TEST_F(SlowCluster, ARequestThatWaitsForABatchHasItsOwnTime) {
+  Client& client = begin("INCR n\r\n");
+  for (int round = 0; round < 5; ++round) {
+    pass(kSecond / 2);
+    send(client, "INCR n\r\n");
+    pass(kSecond / 2);
+    answer();
+  }
+  EXPECT_THAT(words(client), ElementsAre(":1", ":2", ":3", ":4", ":5"));
+  pass(kPromised - kSecond / 2 - std::chrono::milliseconds{100});
+  EXPECT_THAT(words(client), ElementsAre("-TIMEOUT"));
 }
 
 }  // namespace

@@ -44,8 +44,8 @@ std::size_t ClientMemory::unsent_bytes_max() const {
   const std::size_t limit = server.options.bytes_in_flight_max;
   if (outbox_.empty() || !server.memory.has_room_for(3 * limit))
     return server.options.unsent_bytes_max;
-  const std::uint64_t half_of_requests = (reader_.parsed_end() - sent_end_) / 2;
-  return server.options.unsent_bytes_max + std::min<std::uint64_t>(half_of_requests, limit);
+  const std::uint64_t less_than_requests = (reader_.parsed_end() - sent_end_) / 3 * 2;
+  return server.options.unsent_bytes_max + std::min<std::uint64_t>(less_than_requests, limit);
 }
 
 /// They take at most half of the memory that is left, so they alone cause no OOM.

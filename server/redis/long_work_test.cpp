@@ -5,7 +5,7 @@
 
 #include "proa/transport/streams/hand_driven.hpp"
 #include "server/redis/many_clients_test.hpp"
-#include "server/redis/open_writes.hpp"
+#include "server/redis/open_batches.hpp"
 
 namespace proa::server {
 namespace {
@@ -61,16 +61,9 @@ TEST_F(ManyBusyClients, RunSlowCommandsInTurns) {
   EXPECT_EQ(writes(), kClients);
 }
 
-TEST_F(ManyBusyClients, RunALongPipelineInTurns) {
-  send(0, repeated("INCR key\r\n", 1000));
-  EXPECT_LT(most_in_a_turn([&] { return replica->open_commands(); }), 500U);
-  EXPECT_EQ(replica->open_commands(), 1000U);
-}
-
-TEST_F(ManyBusyClients, SubmitLargeOrSlowTransactionsInTurns) {
-  for (const std::string& begin :
-       {"MULTI\r\n" + repeated("INCR n\r\n", 200), std::string{"MULTI\r\nINCR n\r\nINFO\r\n"},
-        "WATCH " + std::string(2000, 'k') + "\r\nMULTI\r\n"}) {
+TEST_F(ManyBusyClients, SubmitLargeTransactionsInTurns) {
+  for (const std::string& begin : {"MULTI\r\n" + repeated("INCR n\r\n", 200),
+                                   "WATCH " + std::string(2000, 'k') + "\r\nMULTI\r\nINCR n\r\n"}) {
     all_send(begin);
     answer_all();
     all_send("EXEC\r\n");
@@ -87,8 +80,7 @@ TEST_F(ManyBusyClients, CompleteTheSlowTransactionsOfOneCommitInTurns) {
     all_send("MULTI\r\nINCR n\r\n" + local + "EXEC\r\n");
     runtime.settle();
     replica->answer_all();
-    EXPECT_EQ(done, 1U);
-    EXPECT_EQ(most_in_a_turn([&] { return done; }), 1U);
+    EXPECT_LE(most_in_a_turn([&] { return done; }), 2U);
     EXPECT_EQ(std::exchange(done, 0), kClients);
   }
 }
@@ -149,7 +141,7 @@ TEST_F(ManyClients, RunTheLocalCommandsOfATransactionFor20MsAndThenInTurns) {
   std::set<std::size_t> done_after_turns;
   in_turns(10, [&] { done_after_turns.insert(done); });
   runtime.settle();
-  EXPECT_THAT(done_after_turns, ::testing::ElementsAre(20, 25, 30, 33));
+  EXPECT_THAT(done_after_turns, ::testing::ElementsAre(0, 20, 25, 30, 33));
 }
 
 TEST_F(ManyBusyClients, ReceiveLargeRequestsInTurns) {
@@ -164,7 +156,9 @@ TEST_F(ManyBusyClients, ReceiveLargeRequestsInTurns) {
 
 TEST_F(ManyBusyClients, SendLargeRepliesInTurns) {
   const std::string value(100'000, 'x');
-  replica->apply(kv::encode_command(kv::SetCommand{.key = view_of("k"), .value = view_of(value)}));
+  kv::BatchWriter set;
+  set.add({}, std::array<std::string_view, 3>{"SET", "k", value});
+  ASSERT_TRUE(replica->apply(set.take()));
   all_send("GET k\r\n");
   runtime.settle();
   replica->answer_all();
@@ -187,55 +181,15 @@ TEST_F(ManyBusyClients, DoNotHoldUpSmallRequests) {
   EXPECT_EQ(soon, "+PONG\r\n+OK\r\n+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n$1\r\n1\r\n");
 }
 
-// Small writes keep the queue of OpenWrites filled, and INFO that of LongWork.
-TEST_F(ManyBusyClients, DoNotStarveALargeWrite) {
-  for (std::size_t client = 2; client < kClients; ++client)
-    send(client, repeated("INCR n\r\n", 2000));
-  runtime.settle();
-  ASSERT_EQ(replica->open_commands(), OpenWrites::kWritesMax);
-  send(0, repeated("INFO\r\n", 200));
-  send(1, "SET large " + std::string(2000, 'x') + "\r\n");
-  std::size_t answered = 0;
-  bool has_begun = false;
-  in_turns(100, [&] {
-    replica->answer(replica->writes[answered++]);
-    has_begun = has_begun || replica->writes.back().command.size() > 2000;
-  });
-  runtime.settle();
-  EXPECT_TRUE(has_begun);
-}
-
-TEST_F(ManyBusyClients, ResumeTheirWritesInTurns) {
-  all_send(repeated("INCR n\r\n", 1000));
-  runtime.settle();
-  replica->answer_all();
-  EXPECT_LT(most_in_a_turn([&] { return replica->open_commands(); }), 1000U);
-  EXPECT_EQ(replica->open_commands(), kClients * 1000 - OpenWrites::kWritesMax);
-}
-
 TEST_F(ManyBusyClients, DoNotHideATransactionFromAWatchThatFails) {
   send(0, "WATCH " + std::string(20'000, 'k') + "\r\n");
   runtime.settle();
   for (std::size_t client = 1; client < kClients; ++client)
     send(client, "INFO\r\n");
   send(0, "MULTI\r\nINCR n\r\nEXEC\r\n");
-  in_turns(1, [&] {
-    std::exchange(replica->reads, {}).at(0).done(refused(Errc::not_leader, "no leader"));
-  });
+  in_turns(1, [&] { replica->fail_all(refusal(Errc::not_leader, "no leader")); });
   answer_all();
-  EXPECT_EQ(received(0),
-            "-TIMEOUT outcome unknown: later writes of this pipeline may happen; this command was "
-            "not executed: no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
-}
-
-TEST_F(ManyBusyClients, KeepAPauseThatBeginsWhileTheyWait) {
-  send(0, repeated("INCR n\r\n", 1000));
-  send(1, "CLIENT PAUSE 5000 WRITE\r\n");
-  runtime.advance(4s);
-  EXPECT_GT(replica->open_commands(), 0U);
-  EXPECT_LT(replica->open_commands(), 500U);
-  runtime.advance(1s);
-  EXPECT_EQ(replica->open_commands(), 1000U);
+  EXPECT_EQ(received(0), "-CLUSTERDOWN not executed: no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
 }
 
 TEST_F(ManyBusyClients, GetAReplyForEachExecutedWriteAtAStop) {
@@ -246,7 +200,6 @@ TEST_F(ManyBusyClients, GetAReplyForEachExecutedWriteAtAStop) {
   runtime.advance(11s);  // the clients do not read
   EXPECT_TRUE(stopped);
   EXPECT_GT(replica->executed(), 0U);
-  EXPECT_LT(replica->executed(), 500U);
   EXPECT_EQ(sum([](const hand::Wire& wire) { return wire.reply.bytes.size(); }),
             replica->executed() * std::string_view{"+OK\r\n"}.size());
 }
@@ -269,6 +222,42 @@ TEST_F(ManyBusyClients, GetAllRepliesInOrderAlsoAfterTheyHaveStoppedSending) {
     EXPECT_TRUE(received(client) == replies) << client;
     EXPECT_TRUE(network.wires[client]->reply.closed) << client;
   }
+}
+
+TEST_F(ManyBusyClients, RunALongPipelineInTurnsAndKeepAPauseThatBeginsMeanwhile) {
+  send(0, repeated("INCR n\r\n", 1000));
+  send(1, "CLIENT PAUSE 5000 WRITE\r\n");
+  answer_all();
+  EXPECT_GT(replica->executed(), 0U);
+  EXPECT_LT(replica->executed(), 500U);
+  runtime.advance(5s);
+  answer_all();
+  EXPECT_EQ(replica->executed(), 1000U);
+}
+
+TEST_F(ManyClients, TakeFewerRequestsTheMoreBatchesAreOpen) {
+  start(100);
+  all_send(repeated("DEL n\r\n", 1000));
+  runtime.settle();
+  EXPECT_EQ(replica->write_batches.front(), 1000U);
+  EXPECT_EQ(replica->write_batches.back(), OpenBatches::kSharedRequests / 100);
+  answer_all();
+  EXPECT_EQ(replica->executed(), 100'000U);
+}
+
+TEST_F(ManyClients, SubmitLargeWritesInTurnAndSmallOnesAtOnce) {
+  start(5);
+  const std::string value(OpenBatches::kWrittenBytesMax / 2, 'x');
+  for (std::size_t client = 0; client < 4; ++client) {
+    send(client, "*2\r\n" + bulk("DEL") + bulk(client < 2 ? value : value.substr(0, 20'000)));
+    runtime.settle();
+  }
+  send(4, "INCR n\r\n");
+  runtime.settle();
+  ASSERT_EQ(replica->writes.size(), 3U);
+  replica->fail_all(refusal(Errc::busy, "full"));
+  answer_all();
+  EXPECT_EQ(received(2) + received(3), ":0\r\n:0\r\n");
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ struct ManyClients : ::testing::Test {
     return most;
   }
   void answer_all() {
-    for (runtime.settle(); !replica->writes.empty() || !replica->reads.empty(); runtime.settle())
+    for (runtime.settle(); !replica->is_idle(); runtime.settle())
       replica->answer_all();
   }
 

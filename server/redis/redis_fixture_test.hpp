@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <any>
 #include <functional>
 #include <string>
@@ -32,18 +33,16 @@ class AllWanted final : public Responses {
   std::any response;
 };
 
-/// Keeps requests until the test calls answer_all() or answer().
+/// Keeps batches until the test calls answer_all() or fail_all().
 class FakeReplica final : public Replica {
  public:
-  void write(std::vector<Write> batch) override {
-    write_batches.push_back(batch.size());
-    for (Write& one : batch)
-      writes.push_back(std::move(one));
+  void write(Write one) override {
+    write_batches.push_back(one.commands);
+    writes.push_back(std::move(one));
   }
-  void read(std::vector<Read> batch) override {
-    read_batches.push_back(batch.size());
-    for (Read& one : batch)
-      reads.push_back(std::move(one));
+  void read(Read one) override {
+    read_batches.push_back(one.commands);
+    reads.push_back(std::move(one));
   }
   void withdraw(std::uint64_t client) override {
     if (!holds_writes) return;
@@ -52,58 +51,79 @@ class FakeReplica final : public Replica {
                            : writes.push_back(std::move(one));
     }
   }
+  void set_listener(Fn<void(const kv::Events&)> given) override {
+    store.set_listener(std::move(given));
+  }
+  void set_interest(kv::Interest interest) override { store.set_interest(interest); }
+  std::shared_ptr<const kv::Settings> settings() const override { return store.settings(); }
   ReplicaStatus status() const override {
     on_status();
     return now;
   }
+  bool leads() const override { return now.role == Role::leader; }
   std::uint64_t stored_bytes() const override { return bytes.value_or(store.bytes()); }
   void snapshot(Fn<void(Result<void>)> done) override { snapshots.push_back(std::move(done)); }
 
+  bool is_idle() const { return writes.empty() && reads.empty(); }
   void answer_all() {
     for (Write& one : std::exchange(writes, {}))
-      answer(one);
-    for (Read& one : std::exchange(reads, {})) {
-      std::optional<kv::Reply> reply = store.answer(one.query, WallTime{});
-      if (!reply) {
-        apply(kv::encode_command(kv::ExpireCommand{}));
-        reply = store.answer(one.query, WallTime{});
-      }
-      one.done(*std::move(reply));
-    }
+      lacks_memory(one) ? one.done(kv::Replies{.end = kv::Replies::End::out_of_memory})
+                        : one.done(apply(one.batch));
+    for (Read& one : std::exchange(reads, {}))
+      one.done(answer(one.batch));
   }
-  void answer(Write& one) { one.done(apply(one.command)); }
-  kv::Reply apply(const SharedBytes& command) {
-    const Committed entry{.index = LogIndex{++index}, .command = command};
+  void fail_all(const Error& error) {
+    for (Write& one : std::exchange(writes, {}))
+      one.done(fail(error));
+    for (Read& one : std::exchange(reads, {}))
+      one.done(fail(error));
+  }
+  Result<kv::Replies> apply(const SharedBytes& batch) {
+    const Committed entry{.index = LogIndex{++index}, .command = batch};
     AllWanted responses;
     store.apply({&entry, 1}, responses);
-    return std::any_cast<kv::Reply>(responses.response);
+    return std::any_cast<Result<kv::Replies>>(std::move(responses.response));
+  }
+  kv::Replies answer(const SharedBytes& batch) {
+    std::optional<kv::Replies> replies;
+    store.read([&](kv::Store::Reader& reader) {
+      replies = reader.answer(batch, WallTime{}, read_reply_bytes).value();
+    });
+    if (replies) return *std::move(replies);
+    PROA_ASSERT(apply(kv::BatchWriter{}.take()).has_value());
+    return answer(batch);
   }
 
-  /// Several writes of a pipeline may be one Write.
-  static std::size_t commands_of(const Write& one) {
-    const kv::Command command = *kv::decode_command(one.command);
-    const auto* const transaction = std::get_if<kv::TransactionCommand>(&command);
-    return transaction == nullptr ? 1 : transaction->steps.size();
-  }
   std::size_t open_commands() const {
     std::size_t all = 0;
     for (const Write& one : writes)
-      all += commands_of(one);
+      all += one.commands;
     return all;
   }
-  std::uint64_t executed() const { return store.applied_counts().commands; }
+  std::uint64_t executed() const { return store.figures().commands; }
 
   kv::Store store;
   std::uint64_t index = 0;
   bool holds_writes = false;  ///< they have not left this server
+  std::size_t read_reply_bytes = std::size_t{1} << 20;
+  std::uint64_t keys_max = UINT64_MAX;  ///< as a memory limit: each kDenyOom command needs a key
   std::vector<Write> writes = {};
   std::vector<Read> reads = {};
   std::vector<Fn<void(Result<void>)>> snapshots = {};
-  std::optional<std::uint64_t> bytes = {};  ///< instead of those of the store
-  std::vector<std::size_t> write_batches = {};
+  std::optional<std::uint64_t> bytes = {};      ///< instead of those of the store
+  std::vector<std::size_t> write_batches = {};  ///< the number of commands in each
   std::vector<std::size_t> read_batches = {};
   std::function<void()> on_status = [] {};
   ReplicaStatus now = {.self = {"n1"}, .role = Role::leader, .servers = 3, .voters = 3};
+
+ private:
+  bool lacks_memory(const Write& one) const {
+    kv::Batch batch;
+    PROA_ASSERT(batch.decode(one.batch).has_value());
+    const auto needed = static_cast<std::uint64_t>(std::ranges::count_if(
+        batch.steps, [](const kv::Batch::Step& step) { return step.command->has(kv::kDenyOom); }));
+    return needed > 0 && store.figures().all.keys + needed > keys_max;
+  }
 };
 
 class LinesLogger final : public Logger {
@@ -145,6 +165,11 @@ struct Client {
 
 class RedisServerTest : public ::testing::Test {
  public:
+  /// Streams split so many percent of their reads and writes, and so the batches.
+  explicit RedisServerTest(std::uint32_t short_percent = 20)
+      : streams(scheduler,
+                {.short_write_percent = short_percent, .short_read_percent = short_percent}, 7) {}
+
   void start(RedisServerOptions options = {}) {
     options.logger = logger;
     options.answer_limit = answer_limit;
@@ -194,18 +219,23 @@ class RedisServerTest : public ::testing::Test {
     replica->answer_all();
     settle();
   }
+  void fail_open(const Error& error) {
+    replica->fail_all(error);
+    settle();
+  }
   /// The bytes received since the last call.
   static std::string take_received(Client& client) { return std::exchange(client.received, {}); }
-  /// Sends the text, lets the replica answer and returns the reply.
+  /// Sends the text, lets the replica answer all batches, and returns the replies.
   std::string ask(Client& client, std::string_view text) {
     send(client, text);
-    answer();
+    do {
+      answer();
+    } while (!replica->is_idle());
     return take_received(client);
   }
 
   ::proa::testing::Scheduler scheduler{1};
-  ::proa::testing::SimStreams streams{
-      scheduler, {.short_write_percent = 20, .short_read_percent = 20}, 7};
+  ::proa::testing::SimStreams streams;
   std::shared_ptr<::proa::testing::SimRuntime> server_runtime =
       std::make_shared<::proa::testing::SimRuntime>(scheduler, ::proa::testing::SimRuntimeOptions{},
                                                     1);
@@ -219,5 +249,13 @@ class RedisServerTest : public ::testing::Test {
   std::unique_ptr<RedisServer> server;
   std::vector<std::unique_ptr<Client>> clients;
 };
+
+/// What a client sends at once arrives at once.
+struct WholePipelineTest : RedisServerTest {
+  WholePipelineTest() : RedisServerTest(0) {}
+};
+
+inline const std::string kOutOfMemoryReply =
+    "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 
 }  // namespace proa::server

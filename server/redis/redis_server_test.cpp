@@ -7,39 +7,12 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::StartsWith;
 
-TEST_F(RedisServerTest, AnswersWritesAndReadsOfTheStore) {
-  start();
-  Client& client = connect();
-  EXPECT_EQ(ask(client, "SET k v\r\n"), "+OK\r\n");
-  EXPECT_EQ(ask(client, "GET k\r\n"), "$1\r\nv\r\n");
-  EXPECT_EQ(ask(client, "SET k w GET\r\n"), "$1\r\nv\r\n");
-  EXPECT_EQ(ask(client, "SET k w NX\r\n"), "$-1\r\n");
-  EXPECT_EQ(ask(client, "INCRBY n 41\r\n"), ":41\r\n");
-  EXPECT_EQ(ask(client, "INCR n\r\n"), ":42\r\n");
-  EXPECT_EQ(ask(client, "DECRBY n 2\r\n"), ":40\r\n");
-  EXPECT_EQ(ask(client, "DECR n\r\n"), ":39\r\n");
-  EXPECT_EQ(ask(client, "INCR k\r\n"), "-ERR value is not an integer or out of range\r\n");
-  EXPECT_EQ(ask(client, "APPEND k xyz\r\n"), ":4\r\n");
-  EXPECT_EQ(ask(client, "STRLEN k\r\n"), ":4\r\n");
-  EXPECT_EQ(ask(client, "MSET a 1 b 2\r\n"), "+OK\r\n");
-  EXPECT_EQ(ask(client, "MGET a nothing b\r\n"), "*3\r\n$1\r\n1\r\n$-1\r\n$1\r\n2\r\n");
-  EXPECT_EQ(ask(client, "EXISTS a a nothing\r\n"), ":2\r\n");
-  EXPECT_EQ(ask(client, "DBSIZE\r\n"), ":4\r\n");
-  EXPECT_EQ(ask(client, "DEL a b nothing\r\n"), ":2\r\n");
-}
-
 TEST_F(RedisServerTest, RefusesWithTheErrorsOfRedis) {
   start();
   Client& client = connect();
   EXPECT_EQ(ask(client, "NOSUCH a b\r\n"),
             "-ERR unknown command 'NOSUCH', with args beginning with: 'a' 'b' \r\n");
   EXPECT_EQ(ask(client, "GET\r\n"), "-ERR wrong number of arguments for 'get' command\r\n");
-  EXPECT_EQ(ask(client, "MSET a 1 b\r\n"), "-ERR wrong number of arguments for 'mset' command\r\n");
-  EXPECT_EQ(ask(client, "SET k v NX XX\r\n"), "-ERR syntax error\r\n");
-  EXPECT_EQ(ask(client, "SET k v EX 0\r\n"), "-ERR invalid expire time in 'set' command\r\n");
-  EXPECT_EQ(ask(client, "INCRBY k x\r\n"), "-ERR value is not an integer or out of range\r\n");
-  EXPECT_EQ(ask(client, "DECRBY k -9223372036854775808\r\n"), "-ERR decrement would overflow\r\n");
-  EXPECT_EQ(ask(client, "SELECT 1\r\n"), "-ERR DB index is out of range\r\n");
   EXPECT_EQ(ask(client, "CLIENT NOSUCH\r\n"),
             "-ERR unknown subcommand 'NOSUCH'. Try CLIENT HELP.\r\n");
   EXPECT_THAT(replica->write_batches, IsEmpty());
@@ -48,22 +21,22 @@ TEST_F(RedisServerTest, RefusesWithTheErrorsOfRedis) {
 TEST_F(RedisServerTest, AnErrorSaysWhetherTheWriteWasExecuted) {
   start();
   Client& client = connect();
-  send(client, "INCR n\r\nINCR n\r\nINCR n\r\n");
-  auto writes = std::exchange(replica->writes, {});
-  writes[0].done(fail(Error{.code = Errc::leadership_lost, .detail = "lost"}));
-  writes[1].done(refused(Errc::not_leader, "no leader"));
-  writes[2].done(refused(Errc::busy, "full"));
-  settle();
+  for (const Error& error : {Error{.code = Errc::leadership_lost, .detail = "lost"},
+                             refusal(Errc::not_leader, "no leader"), refusal(Errc::busy, "full")}) {
+    send(client, "INCR n\r\n");
+    fail_open(error);
+  }
   EXPECT_EQ(take_received(client),
             "-TIMEOUT outcome unknown: the write may or may not have happened: lost\r\n"
             "-CLUSTERDOWN not executed: no leader\r\n"
             "-TRYAGAIN not executed: full\r\n");
 }
 
-TEST_F(RedisServerTest, StopAnswersAcceptedRequestsAndThenCloses) {
+TEST_F(RedisServerTest, StopAnswersTheRequestsThatHaveArrivedAndThenCloses) {
   start();
   Client& client = connect();
   Client& idle = connect();
+  send(client, "INCR n\r\n");
   send(client, "INCR n\r\n");
   bool stopped = false;
   server->stop([&stopped] { stopped = true; });
@@ -71,8 +44,7 @@ TEST_F(RedisServerTest, StopAnswersAcceptedRequestsAndThenCloses) {
   EXPECT_TRUE(idle.ended);
   EXPECT_FALSE(client.ended);
   EXPECT_FALSE(stopped);
-  answer();
-  EXPECT_EQ(take_received(client), ":1\r\n");
+  EXPECT_EQ(ask(client, "INCR n\r\n"), ":1\r\n:2\r\n");
   EXPECT_TRUE(client.ended);
   EXPECT_TRUE(stopped);
 }
@@ -98,15 +70,6 @@ TEST_F(RedisServerTest, HelloChoosesTheProtocol) {
   EXPECT_EQ(ask(client, "HELLO 4\r\n"), "-NOPROTO unsupported protocol version\r\n");
   EXPECT_EQ(ask(client, "RESET\r\n"), "+RESET\r\n");
   EXPECT_EQ(ask(client, "GET nothing\r\n"), "$-1\r\n");
-}
-
-// A reply has the protocol that was chosen when its request was sent.
-TEST_F(RedisServerTest, ARequestBeforeHelloIsAnsweredInTheOldProtocol) {
-  start();
-  Client& client = connect();
-  send(client, "GET nothing\r\nHELLO 3\r\n");
-  answer();
-  EXPECT_THAT(take_received(client), StartsWith("$-1\r\n%7\r\n"));
 }
 
 // URLs such as redis://default:secret@host make a client log in.
@@ -143,7 +106,6 @@ TEST_F(RedisServerTest, AnswersWhatClientsAskWhenTheyConnect) {
   EXPECT_EQ(ask(client, "CONFIG GET save\r\n"), "*2\r\n$4\r\nsave\r\n$0\r\n\r\n");
   EXPECT_EQ(ask(client, "CONFIG GET append*\r\n"),
             "*4\r\n$11\r\nappendfsync\r\n$6\r\nalways\r\n$10\r\nappendonly\r\n$3\r\nyes\r\n");
-  EXPECT_THAT(ask(client, "COMMAND\r\n"), HasSubstr("$3\r\nget\r\n:2\r\n"));
   EXPECT_THAT(ask(client, "COMMAND INFO nosuch\r\n"), "*1\r\n$-1\r\n");
   EXPECT_THAT(ask(client, "COMMAND DOCS get\r\n"), HasSubstr("summary"));
   EXPECT_EQ(ask(client, "ROLE\r\n"), "*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n");
@@ -152,6 +114,19 @@ TEST_F(RedisServerTest, AnswersWhatClientsAskWhenTheyConnect) {
   replica->now.leader_client_address = "10.0.0.2:7400";
   EXPECT_EQ(ask(client, "ROLE\r\n"),
             "*5\r\n$5\r\nslave\r\n$8\r\n10.0.0.2\r\n:7400\r\n$7\r\nconnect\r\n:0\r\n");
+}
+
+TEST_F(RedisServerTest, ARefusedHelloChangesNothing) {
+  start({.access = Access::with_password("secret")});
+  Client& client = connect();
+  for (const char* const hello :
+       {"HELLO 3 SETNAME me\r\n", "HELLO 3 SETNAME me AUTH default wrong\r\n",
+        "HELLO 3 AUTH default secret SETNAME \"a b\"\r\n",
+        "HELLO 3 AUTH default secret more\r\n"}) {
+    EXPECT_THAT(ask(client, hello), StartsWith("-"));
+    EXPECT_THAT(ask(client, "PING\r\n"), StartsWith("-NOAUTH"));
+  }
+  EXPECT_EQ(ask(client, "AUTH secret\r\nCLIENT GETNAME\r\n"), "+OK\r\n$-1\r\n");
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 namespace proa::resp {
 namespace {
 
-constexpr int kDepthMax = 8;
+constexpr int kDepthMax = 16;
 constexpr std::int64_t kBytesMax = std::int64_t{512} << 20;
 constexpr std::int64_t kElementsMax = std::int64_t{1} << 20;
 

@@ -3,16 +3,9 @@
 #include <string>
 
 #include "server/redis/reply_parser.hpp"
-#include "server/redis/reply_writer.hpp"
 
 namespace proa::resp {
 namespace {
-
-std::string written(Protocol protocol, const kv::Reply& reply) {
-  std::string text;
-  ReplyWriter{protocol, text}.reply(reply);
-  return text;
-}
 
 ClientReply read_back(const std::string& text) {
   const auto parsed = parse_reply(text);
@@ -20,34 +13,6 @@ ClientReply read_back(const std::string& text) {
   PROA_ASSERT(parsed->has_value());
   PROA_ASSERT((*parsed)->bytes == text.size());
   return (*parsed)->reply;
-}
-
-TEST(ReplyWriter, EncodesTheRepliesOfTheStoreInBothProtocols) {
-  for (const Protocol protocol : {Protocol::resp2, Protocol::resp3}) {
-    EXPECT_EQ(written(protocol, kv::Ok{}), "+OK\r\n");
-    EXPECT_EQ(written(protocol, std::int64_t{-5}), ":-5\r\n");
-    EXPECT_EQ(written(protocol, SharedBytes::copy_of("a\r\nb")), "$4\r\na\r\nb\r\n");
-    EXPECT_EQ(written(protocol, kv::Refusal{"ERR one\nline"}), "-ERR one line\r\n");
-  }
-  EXPECT_EQ(written(Protocol::resp2, kv::Nil{}), "$-1\r\n");
-  EXPECT_EQ(written(Protocol::resp3, kv::Nil{}), "_\r\n");
-  const kv::Values values = {SharedBytes::copy_of(""), std::nullopt};
-  EXPECT_EQ(written(Protocol::resp2, values), "*2\r\n$0\r\n\r\n$-1\r\n");
-}
-
-TEST(ReplyWriter, EncodesMapsAsArraysInResp2) {
-  std::string text;
-  ReplyWriter old{Protocol::resp2, text};
-  old.map(2);
-  old.set(1);
-  old.verbatim("a");
-  EXPECT_EQ(text, "*4\r\n*1\r\n$1\r\na\r\n");
-  text.clear();
-  ReplyWriter fresh{Protocol::resp3, text};
-  fresh.map(2);
-  fresh.set(1);
-  fresh.verbatim("a");
-  EXPECT_EQ(text, "%2\r\n~1\r\n=5\r\ntxt:a\r\n");
 }
 
 TEST(ReplyParser, ParsesEveryTypeOfReply) {

@@ -17,13 +17,13 @@ using Words = std::vector<std::string>;
 
 Words words_of(const Request& request) {
   Words words;
-  for (const SharedBytes& argument : request.arguments)
-    words.emplace_back(text_of(argument));
+  for (const std::string_view argument : request.arguments)
+    words.emplace_back(argument);
   return words;
 }
 
 std::string error_of(std::string_view text, RequestLimits limits = {}) {
-  const auto request = RequestParser{limits}.next(SharedBytes::copy_of(text));
+  const auto request = RequestParser{limits}.next(view_of(text));
   return request ? "none" : request.error().detail;
 }
 
@@ -33,7 +33,8 @@ std::vector<Words> all_requests(const std::string& text, std::size_t step) {
   RequestParser parser;
   std::size_t taken = 0;
   for (std::size_t end = 0; end <= text.size();) {
-    const auto request = parser.next(SharedBytes::copy_of(text.substr(taken, end - taken)));
+    const std::string unread = text.substr(taken, end - taken);
+    const auto request = parser.next(view_of(unread));
     PROA_ASSERT(request.has_value());
     if (request->has_value()) {
       taken += (*request)->bytes;
@@ -52,7 +53,8 @@ std::vector<std::string> refusals(const std::string& text, std::size_t step, Req
   RequestParser parser{limits};
   std::size_t taken = 0;
   for (std::size_t end = step; taken < text.size();) {
-    const auto request = parser.next(SharedBytes::copy_of(text.substr(taken, end - taken)));
+    const std::string unread = text.substr(taken, end - taken);
+    const auto request = parser.next(view_of(unread));
     PROA_ASSERT(request.has_value());
     if (!request->has_value()) {
       EXPECT_LE(end - taken, limits.request_bytes + limits.argument_bytes + step);

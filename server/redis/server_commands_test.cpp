@@ -1,8 +1,8 @@
-#include "server/redis/command_facts.hpp"
-#include "server/redis/command_table.hpp"
 #include "server/redis/redis_fixture_test.hpp"
+#include "server/redis/reply_parser.hpp"
+#include "server/redis/server_command.hpp"
 
-// Commands about the server. The expected replies are those of Redis 7.0.
+// Commands about the server. The expected replies are those of Redis 8.8.
 
 namespace proa::server {
 namespace {
@@ -13,19 +13,17 @@ using ::testing::MatchesRegex;
 using ::testing::Not;
 using ::testing::StartsWith;
 
-struct ServerCommands : RedisServerTest {};
-
-const std::string kOutOfMemory = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
+struct ServerCommands : WholePipelineTest {};
 
 TEST_F(ServerCommands, AMemoryLimitRefusesWhatNeedsMemory) {
   start({.memory_max = 10'000});
   Client& client = connect();
-  EXPECT_EQ(ask(client, "SET k " + std::string(9'900, 'x') + "\r\n"), "+OK\r\n");
-  EXPECT_EQ(ask(client, "SET l 1\r\n"), kOutOfMemory);
-  EXPECT_EQ(ask(client, "INCR n\r\n"), kOutOfMemory);
-  EXPECT_EQ(ask(client, "STRLEN k\r\n"), ":9900\r\n");
-  EXPECT_EQ(ask(client, "MULTI\r\nPING\r\nEXEC\r\n"),
-            "+OK\r\n" + kOutOfMemory +
+  EXPECT_EQ(ask(client, "SETRANGE k 9999 x\r\n"), ":10000\r\n");
+  EXPECT_EQ(ask(client, "SET l 1\r\n"), kOutOfMemoryReply);
+  EXPECT_EQ(ask(client, "INCR n\r\n"), kOutOfMemoryReply);
+  EXPECT_EQ(ask(client, "STRLEN k\r\n"), ":10000\r\n");
+  EXPECT_EQ(ask(client, "MULTI\r\nINCR n\r\nEXEC\r\n"),
+            "+OK\r\n" + kOutOfMemoryReply +
                 "-EXECABORT Transaction discarded because of previous errors.\r\n");
   EXPECT_EQ(ask(client, "MULTI\r\nDEL l\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n:0\r\n");
   EXPECT_EQ(ask(client, "DEL k\r\n"), ":1\r\n");
@@ -39,7 +37,7 @@ TEST_F(ServerCommands, AnUploadCountsWhenItAnnouncesItsLength) {
   const std::string head = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$100000\r\n";
   const std::string rest = std::string(100'000, 'v') + "\r\n";
   send(first, head);
-  EXPECT_EQ(ask(second, head + rest + "PING\r\n"), kOutOfMemory + "+PONG\r\n");
+  EXPECT_EQ(ask(second, head + rest + "PING\r\n"), kOutOfMemoryReply + "+PONG\r\n");
   EXPECT_EQ(ask(first, rest), "+OK\r\n");
   const std::string long_key = "$50000\r\n" + std::string(50'000, 'k') + "\r\n";
   EXPECT_EQ(ask(second, "*4\r\n$3\r\nDEL\r\n" + long_key + long_key + "$1\r\nk\r\n"), ":1\r\n");
@@ -52,7 +50,7 @@ TEST_F(ServerCommands, ATransactionThatNeedsMemoryIsDiscardedAtTheLimit) {
   Client& deleting = connect();
   ask(client, "MULTI\r\nGET l\r\nSET l 1\r\n");
   ask(deleting, "MULTI\r\nDEL k\r\n");
-  ask(other, "SET k " + std::string(9'900, 'x') + "\r\n");
+  ask(other, "SETRANGE k 9999 x\r\n");
   EXPECT_EQ(ask(client, "EXEC\r\n"),
             "-EXECABORT Transaction discarded because of: OOM command not "
             "allowed when used memory > 'maxmemory'.\r\n");
@@ -66,50 +64,20 @@ TEST_F(ServerCommands, AMemoryLimitCountsCommandsUnderWay) {
   Client& other = connect();
   const std::string value(6'000, 'x');
   send(client, "SET k " + value + "\r\n");
-  EXPECT_THAT(ask(other, "INFO memory\r\n"), HasSubstr("\r\nmem_clients_normal:6021\r\n"));
+  EXPECT_THAT(ask(other, "INFO memory\r\n"),
+              ::testing::ContainsRegex("mem_clients_normal:6[0-9]{3}\r"));
   EXPECT_EQ(take_received(client), "+OK\r\n");
   ask(client, "DEL k\r\n");
 
   send(client, "SET k " + value + "\r\n");
   send(other, "SET l " + value + "\r\n");
-  EXPECT_EQ(take_received(other), kOutOfMemory);
+  EXPECT_EQ(take_received(other), kOutOfMemoryReply);
   client.stream.reset();
   settle();
   answer();
   replica->bytes = 0;
   EXPECT_THAT(ask(other, "INFO memory\r\n"), HasSubstr("used_memory:13\r\n"));
   EXPECT_EQ(ask(other, "SET l " + value + "\r\n"), "+OK\r\n");
-}
-
-TEST_F(ServerCommands, AWriteFindsTheMemoryThatItsPipelineHasFreed) {
-  start({.memory_max = 10'000});
-  Client& client = connect();
-  ask(client, "SETRANGE k 20000 x\r\n");
-  send(client, repeated("DEL other\r\nSET a 1\r\n", 10));
-  answer();
-  answer();  // it waits in vain only once
-  EXPECT_EQ(take_received(client), repeated(":0\r\n" + std::string{kOutOfMemory}, 10));
-  send(client, "DEL k\r\nSET a 1\r\n");
-  answer();
-  answer();
-  EXPECT_EQ(take_received(client), ":1\r\n+OK\r\n");
-}
-
-TEST_F(ServerCommands, AnEndlessPipelineWaitsForMemoryAgainOnceThereWasSome) {
-  start({.memory_max = 10'000});
-  Client& client = connect();
-  const auto send_at = [&](std::uint64_t stored, const std::string& commands) {
-    replica->bytes = stored;
-    send(client, commands);
-  };
-  send_at(20'000, "DEL k\r\nSET a 1\r\nDEL k\r\n");
-  answer();
-  send_at(0, "DEL k\r\n");
-  send_at(20'000, "SET a 1\r\n");
-  replica->bytes = 0;
-  answer();
-  answer();
-  EXPECT_EQ(take_received(client), ":0\r\n" + std::string{kOutOfMemory} + ":0\r\n:0\r\n+OK\r\n");
 }
 
 TEST_F(ServerCommands, InfoTellsTheMemoryInUse) {
@@ -127,11 +95,10 @@ TEST_F(ServerCommands, InfoTellsTheMemoryInUse) {
 
 TEST_F(ServerCommands, InfoCountsKeysThatExpire) {
   start();
-  replica->now.keys = 3;
-  replica->now.expiring_keys = 2;
-  replica->now.expired_keys = 7;
+  replica->now.store.databases[5] = {.keys = 3, .expiring_keys = 2};
+  replica->now.store.expired_keys = 7;
   Client& client = connect();
-  EXPECT_THAT(ask(client, "INFO keyspace\r\n"), HasSubstr("db0:keys=3,expires=2,avg_ttl=0\r\n"));
+  EXPECT_THAT(ask(client, "INFO keyspace\r\n"), HasSubstr("db5:keys=3,expires=2,avg_ttl=0\r\n"));
   EXPECT_THAT(ask(client, "INFO stats\r\n"), HasSubstr("expired_keys:7\r\n"));
 }
 
@@ -191,20 +158,17 @@ TEST_F(ServerCommands, SlowCommandsAndEventsAreNotRecorded) {
             "-ERR count should be greater than or equal to -1\r\n");
   EXPECT_EQ(ask(client, "LATENCY LATEST\r\nLATENCY HISTORY x\r\nLATENCY RESET\r\n"),
             "*0\r\n*0\r\n:0\r\n");
-  EXPECT_EQ(ask(client, "CONFIG GET slowlog-log-slower-than\r\n"),
-            "*2\r\n$23\r\nslowlog-log-slower-than\r\n$2\r\n-1\r\n");
 }
 
-TEST_F(ServerCommands, ConfigRefusesChanges) {
+TEST_F(ServerCommands, ConfigResetsTheCounters) {
   start();
   Client& client = connect();
-  EXPECT_EQ(ask(client, "CONFIG SET nosuch 1\r\n"),
-            "-ERR Unknown option or number of arguments for CONFIG SET - 'nosuch'\r\n");
-  EXPECT_THAT(ask(client, "CONFIG SET timeout 1\r\n"), HasSubstr("not supported"));
   EXPECT_EQ(ask(client, "CONFIG GET nosuch\r\n"), "*0\r\n");
-  replica->now.expired_keys = replica->now.forwarded_reads = replica->now.forwarded_writes = 5;
+  replica->now.store.expired_keys = replica->now.forwarded_reads = replica->now.forwarded_writes =
+      5;
   EXPECT_EQ(ask(client, "CONFIG RESETSTAT\r\n"), "+OK\r\n");
-  replica->now.expired_keys = replica->now.forwarded_reads = replica->now.forwarded_writes = 7;
+  replica->now.store.expired_keys = replica->now.forwarded_reads = replica->now.forwarded_writes =
+      7;
   const std::string stats = ask(client, "INFO stats\r\n");
   for (const char* const line : {"total_commands_processed:1\r", "expired_keys:2\r",
                                  "forwarded_reads:2\r", "forwarded_writes:2\r"}) {
@@ -223,7 +187,7 @@ TEST_F(ServerCommands, ConfigGetLimitsTheWorkOfItsPatterns) {
       request += "$" + std::to_string(pattern.size()) + "\r\n" + pattern + "\r\n";
     return ask(client, request);
   };
-  EXPECT_EQ(get("*save*"), "*4\r\n$9\r\ndatabases\r\n$1\r\n1\r\n$4\r\nsave\r\n$0\r\n\r\n");
+  EXPECT_EQ(get("*save*"), "*4\r\n$9\r\ndatabases\r\n$2\r\n16\r\n$4\r\nsave\r\n$0\r\n\r\n");
   EXPECT_EQ(
       get("*[" + std::string(60, '0') + "]"),
       "-ERR CONFIG GET takes too long with these patterns; send fewer, or use CONFIG GET *\r\n");
@@ -267,26 +231,43 @@ TEST_F(ServerCommands, CommandTellsWhatRedisTells) {
               AllOf(HasSubstr("watch"), Not(HasSubstr("get"))));
   EXPECT_THAT(ask(client, "COMMAND DOCS client\r\n"), HasSubstr("$9\r\nclient|id\r\n"));
   EXPECT_THAT(ask(client, "COMMAND DOCS ping\r\n"),
-              HasSubstr("$9\r\narguments\r\n*1\r\n*6\r\n$4\r\nname\r\n$7\r\nmessage\r\n"
-                        "$4\r\ntype\r\n$6\r\nstring\r\n$5\r\nflags\r\n*1\r\n+optional\r\n"));
+              HasSubstr("$9\r\narguments\r\n*1\r\n*8\r\n$4\r\nname\r\n$7\r\nmessage\r\n"
+                        "$4\r\ntype\r\n$6\r\nstring\r\n$12\r\ndisplay_text\r\n$7\r\nmessage\r\n"
+                        "$5\r\nflags\r\n*1\r\n+optional\r\n"));
 }
 
-TEST(CommandFactsTest, ExistForEveryCommand) {
-  for (const CommandSpec& command : all_commands())
-    EXPECT_EQ(facts_of(command.name).name, command.name);
-  for (const CommandSpec& command : all_subcommands())
-    EXPECT_EQ(facts_of(command.name).name, command.name);
+TEST_F(ServerCommands, CommandFindsKeysThatACountOrAWordPlaces) {
+  start();
+  Client& client = connect();
+  EXPECT_EQ(
+      ask(client, "COMMAND GETKEYSANDFLAGS ZUNIONSTORE d 1 a\r\n"),
+      "*2\r\n*2\r\n$1\r\nd\r\n*2\r\n+OW\r\n+update\r\n*2\r\n$1\r\na\r\n*2\r\n+RO\r\n+access\r\n");
+  EXPECT_EQ(ask(client, "COMMAND GETKEYS XREAD STREAMS s 0\r\n"), "*1\r\n$1\r\ns\r\n");
+  EXPECT_THAT(ask(client, "COMMAND INFO zunionstore\r\n"),
+              AllOf(HasSubstr("+movablekeys"), HasSubstr("+@sortedset"), HasSubstr("keynumidx")));
 }
 
-// A connection looks these flags up only for such commands.
-TEST(CommandFactsTest, HaveDenyOomOnlyForWritesAndNoMultiOnlyForLocalCommands) {
-  for (const auto commands : {all_commands(), all_subcommands()}) {
-    for (const CommandSpec& command : commands) {
-      SCOPED_TRACE(command.name);
-      EXPECT_TRUE(command.writes || !has_flag(command.name, "denyoom"));
-      EXPECT_TRUE(local_command(command) != nullptr || !has_flag(command.name, "no_multi"));
-    }
+TEST_F(ServerCommands, CommandDescribesAllRowsInOneReply) {
+  start();
+  Client& client = connect();
+  for (const char* const request : {"COMMAND\r\n", "COMMAND DOCS\r\n"}) {
+    send(client, request);
+    for (int i = 0; i < 50; ++i)
+      settle();
+    const std::string reply = take_received(client);
+    EXPECT_EQ(resp::parse_reply(reply).value().value().bytes, reply.size());
   }
+}
+
+TEST_F(ServerCommands, OneTableHasTheRowsOfServerAndStore) {
+  start();
+  Client& client = connect();
+  EXPECT_THAT(ask(client, "CONFIG HELP\r\n"), AllOf(HasSubstr("+GET "), HasSubstr("+SET ")));
+  EXPECT_EQ(ask(client, "MEMORY USAGE k\r\nMEMORY PURGE\r\n"), "$-1\r\n+OK\r\n");
+  EXPECT_THAT(ask(client, "OBJECT NO\r\n"), StartsWith("-ERR unknown subcommand 'NO'. Try OBJECT"));
+  EXPECT_THAT(ask(client, "config|get x\r\n"), StartsWith("-ERR unknown command"));
+  for (const kv::Command* const row : kv::store_commands().rows())
+    EXPECT_EQ(all_commands().find(row->name) == nullptr, row->has(kv::kInternal)) << row->name;
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 #include "kv/limits.hpp"
 #include "server/redis/redis_fixture_test.hpp"
 
-// MULTI, EXEC, DISCARD and WATCH. The expected replies are those of Redis 7.0.
+// MULTI, EXEC, DISCARD and WATCH. The expected replies are those of Redis 8.8.
 
 namespace proa::server {
 namespace {
@@ -11,18 +11,13 @@ using ::testing::EndsWith;
 using ::testing::IsEmpty;
 using ::testing::StartsWith;
 
-struct TransactionTest : RedisServerTest {
+struct TransactionTest : WholePipelineTest {
   /// Sends one line after the other, answers the replica's requests and returns all replies.
   std::string ask_all(Client& client, std::initializer_list<std::string_view> lines) {
     std::string replies;
     for (const std::string_view line : lines)
       replies += ask(client, std::string{line} + "\r\n");
     return replies;
-  }
-  void answer_first_write() {
-    replica->answer(replica->writes.at(0));
-    replica->writes.erase(replica->writes.begin());
-    settle();
   }
 };
 
@@ -34,42 +29,8 @@ TEST_F(TransactionTest, IsOneWriteWithAllReplies) {
   EXPECT_THAT(replica->write_batches, IsEmpty());
   EXPECT_EQ(ask(client, "EXEC\r\n"),
             "*4\r\n+OK\r\n-ERR value is not an integer or out of range\r\n$1\r\nv\r\n:1\r\n");
-  EXPECT_THAT(replica->write_batches, ElementsAre(1U));
+  EXPECT_THAT(replica->write_batches, ElementsAre(4U));
   EXPECT_EQ(ask(client, "MULTI\r\nEXEC\r\nGET k\r\n"), "+OK\r\n*0\r\n$-1\r\n");
-}
-
-TEST_F(TransactionTest, GetsAllItsRepliesTogetherIfItIsShort) {
-  start();
-  Client& client = connect();
-  for (const int commands : {1, 16, 17}) {
-    std::string request = "MULTI\r\n";
-    std::string early = "+OK\r\n";
-    std::string late = "*" + std::to_string(commands) + "\r\n";
-    for (int i = 0; i < commands; ++i) {
-      request += "DEL k\r\n";
-      early += "+QUEUED\r\n";
-      late += ":0\r\n";
-    }
-    // The silent DEL keeps the replies until EXEC has arrived, in however many pieces.
-    send(client, "CLIENT REPLY SKIP\r\nDEL k\r\n" + request + "EXEC\r\n");
-    answer_first_write();
-    EXPECT_EQ(client.received, commands <= 16 ? "" : early);
-    answer();
-    EXPECT_EQ(take_received(client), early + late);
-  }
-}
-
-TEST_F(TransactionTest, DoesNotDelayTheReplyBeforeIt) {
-  start();
-  Client& client = connect();
-  send(client, "INCR n\r\nMULTI\r\nINCR n\r\nEXEC\r\n");
-  answer_first_write();
-  EXPECT_EQ(take_received(client), ":1\r\n+OK\r\n+QUEUED\r\n");
-  answer();
-  take_received(client);
-  send(client, "INCR n\r\nCLIENT REPLY SKIP\r\nMULTI\r\nINCR n\r\nEXEC\r\n");
-  answer_first_write();
-  EXPECT_EQ(take_received(client), ":3\r\n+QUEUED\r\n");
 }
 
 TEST_F(TransactionTest, OfGetsIsOneRead) {
@@ -80,37 +41,8 @@ TEST_F(TransactionTest, OfGetsIsOneRead) {
             "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n$1\r\nv\r\n$-1\r\n");
   ask(client, "HELLO 3\r\n");
   EXPECT_EQ(ask(client, "MULTI\r\nGET x\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n_\r\n");
-  EXPECT_THAT(replica->read_batches, ElementsAre(1U, 1U));
+  EXPECT_THAT(replica->read_batches, ElementsAre(2U, 1U));
   EXPECT_THAT(replica->write_batches, ElementsAre(1U));
-}
-
-TEST_F(TransactionTest, OfGetsGoesThroughTheLogOnAFollower) {
-  start();
-  replica->now.role = Role::follower;
-  EXPECT_EQ(ask(connect(), "MULTI\r\nGET k\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n$-1\r\n");
-  EXPECT_THAT(replica->write_batches, ElementsAre(1U));
-}
-
-TEST_F(TransactionTest, OfGetsKeepsItsPlaceAmongWrites) {
-  start();
-  Client& client = connect();
-  const std::string get = "MULTI\r\nGET n\r\nEXEC\r\n";
-  const std::string head = "+OK\r\n+QUEUED\r\n*1\r\n";
-  EXPECT_EQ(ask(client, get + "INCR n\r\n" + get + "INCR n\r\n"), head + "$-1\r\n");
-  answer();
-  EXPECT_EQ(take_received(client), ":1\r\n" + head + "$1\r\n1\r\n:2\r\n");
-}
-
-TEST_F(TransactionTest, OfGetsWaitsForAReadInTheLog) {
-  start();
-  Client& client = connect();
-  send(client, "INCR n\r\nGET n\r\n");
-  answer_first_write();
-  send(client, "MULTI\r\nGET n\r\nEXEC\r\n");
-  EXPECT_THAT(replica->reads, IsEmpty());
-  answer();
-  answer();
-  EXPECT_EQ(take_received(client), ":1\r\n$1\r\n1\r\n+OK\r\n+QUEUED\r\n*1\r\n$1\r\n1\r\n");
 }
 
 TEST_F(TransactionTest, OfGetsIsNotExecutedAfterAChangeOfAWatchedKey) {
@@ -134,9 +66,8 @@ TEST_F(TransactionTest, WithAnUnknownCommandIsNotExecuted) {
   start();
   Client& client = connect();
   const std::string abort = "-EXECABORT Transaction discarded because of previous errors.\r\n";
-  EXPECT_EQ(
-      ask(client, "MULTI\r\nINCR n\r\nNOSUCH\r\nEXEC\r\n"),
-      "+OK\r\n+QUEUED\r\n-ERR unknown command 'NOSUCH', with args beginning with: \r\n" + abort);
+  EXPECT_EQ(ask(client, "MULTI\r\nINCR n\r\nNOSUCH\r\nEXEC\r\n"),
+            "+OK\r\n+QUEUED\r\n-ERR unknown command 'NOSUCH'\r\n" + abort);
   EXPECT_EQ(ask(client, "MULTI\r\nCLIENT FOO\r\nEXEC\r\n"),
             "+OK\r\n-ERR unknown subcommand 'FOO'. Try CLIENT HELP.\r\n" + abort);
   EXPECT_EQ(ask(client, "MULTI\r\nSAVE\r\nEXEC\r\n"),
@@ -155,22 +86,6 @@ TEST_F(TransactionTest, GoesOnAfterMultiOrWatchInside) {
   EXPECT_EQ(ask(client, "MULTI\r\nMULTI\r\nWATCH k\r\nPING\r\nEXEC\r\n"),
             "+OK\r\n-ERR MULTI calls can not be nested\r\n-ERR WATCH inside MULTI is not "
             "allowed\r\n+QUEUED\r\n*1\r\n+PONG\r\n");
-}
-
-TEST_F(TransactionTest, MayHaveCommandsWithoutKeys) {
-  start();
-  Client& client = connect();
-  const std::string queued = "+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n";
-  send(client,
-       "MULTI\r\nSET k v\r\nPING\r\nCLIENT SETNAME me\r\nGET k\r\nSELECT 1\r\nEXEC\r\n"
-       "CLIENT GETNAME\r\n");
-  EXPECT_EQ(take_received(client), "+OK\r\n" + queued);
-  answer();
-  EXPECT_EQ(
-      take_received(client),
-      "*5\r\n+OK\r\n+PONG\r\n+OK\r\n$1\r\nv\r\n-ERR DB index is out of range\r\n$2\r\nme\r\n");
-  EXPECT_THAT(ask(client, "MULTI\r\nTIME\r\nECHO x\r\nEXEC\r\n"),
-              StartsWith("+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n*2\r\n$"));
 }
 
 // Redis checks these arguments only when it runs the command.
@@ -194,7 +109,7 @@ TEST_F(TransactionTest, HasALimit) {
 TEST_F(TransactionTest, LimitsTheRepliesOfCommandsWithoutKeys) {
   start({.bytes_in_flight_max = 1000});
   Client& client = connect();
-  ask(client, "MULTI\r\nCOMMAND\r\nCLIENT SETNAME me\r\nINCR n\r\n");
+  ask(client, "MULTI\r\nCOMMAND DOCS client\r\nCLIENT SETNAME me\r\nINCR n\r\n");
   client.to_send = "EXEC\r\n";
   for (int i = 0; i < 50; ++i)
     answer();
@@ -208,12 +123,9 @@ TEST_F(TransactionTest, WithAnUnknownOutcomeSaysSo) {
   start();
   Client& client = connect();
   send(client, "MULTI\r\nINCR n\r\nPING\r\nEXEC\r\nPING\r\n");
-  take_received(client);
-  std::exchange(replica->writes, {})
-      .front()
-      .done(fail(Error{.code = Errc::leadership_lost, .detail = "lost"}));
-  settle();
-  EXPECT_THAT(take_received(client), StartsWith("-TIMEOUT outcome unknown"));
+  fail_open({.code = Errc::leadership_lost, .detail = "lost"});
+  EXPECT_THAT(take_received(client),
+              StartsWith("+OK\r\n+QUEUED\r\n+QUEUED\r\n-TIMEOUT outcome unknown"));
 }
 
 TEST_F(TransactionTest, IsNotExecutedAfterAChangeOfAWatchedKey) {
@@ -236,29 +148,6 @@ TEST_F(TransactionTest, IsExecutedIfNoWatchedKeyHasChanged) {
   EXPECT_EQ(ask_all(client, {"WATCH k nothing", "MULTI", "INCR k"}), "+OK\r\n+OK\r\n+QUEUED\r\n");
   ask(other, "SET unwatched x\r\n");
   EXPECT_EQ(ask(client, "EXEC\r\n"), "*1\r\n:2\r\n");
-}
-
-TEST_F(TransactionTest, WatchesManyKeysInBatches) {
-  start();
-  Client& client = connect();
-  ask(client, "MSET k 1 last 1\r\n");
-  std::string watch = "WATCH";
-  for (int i = 0; i < 8192; ++i)
-    watch += " k";
-  watch += " last\r\n";
-  EXPECT_EQ(ask(client, watch), "");
-  answer();
-  EXPECT_THAT(replica->read_batches, ::testing::ElementsAre(8192, 1));
-  EXPECT_EQ(ask(client, "MULTI\r\nEXEC\r\n"), "+OK\r\n+OK\r\n*0\r\n");
-
-  ask(client, watch);
-  answer();
-  EXPECT_EQ(ask(client, "DEL last\r\nMULTI\r\nEXEC\r\n"), "+OK\r\n:1\r\n+OK\r\n*-1\r\n");
-
-  ask(client, watch + "MULTI\r\nEXEC\r\n");
-  std::exchange(replica->reads, {}).at(0).done(refused(Errc::not_leader, "no leader"));
-  settle();
-  EXPECT_EQ(take_received(client), "-CLUSTERDOWN not executed: no leader\r\n+OK\r\n*-1\r\n");
 }
 
 // The client's own write counts, too, and the nil has the form of the protocol.
@@ -290,21 +179,6 @@ TEST_F(TransactionTest, RequestsAfterWatchWaitForItsReply) {
   EXPECT_EQ(take_received(client), "+OK\r\n+OK\r\n$1\r\n1\r\n");
 }
 
-// A client that sends a pipeline sees the error of WATCH too late.
-TEST_F(TransactionTest, IsNotExecutedAfterAWatchThatFailed) {
-  start();
-  Client& client = connect();
-  send(client, "WATCH a b\r\nMULTI\r\nINCR a\r\nEXEC\r\n");
-  for (Read& one : std::exchange(replica->reads, {}))
-    one.done(refused(Errc::not_leader, "no leader"));
-  settle();
-  answer();
-  EXPECT_EQ(take_received(client),
-            "-TIMEOUT outcome unknown: later writes of this pipeline may happen; this command was "
-            "not executed: no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
-  EXPECT_EQ(ask(client, "MULTI\r\nINCR a\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
-}
-
 TEST_F(TransactionTest, IsNotExecutedAfterAWatchThatWasRefused) {
   start();
   Client& client = connect();
@@ -327,9 +201,7 @@ TEST_F(TransactionTest, IsExecutedIfTheClientHasSeenThatItsWatchFailed) {
   start();
   Client& client = connect();
   send(client, "WATCH a\r\n");
-  for (Read& one : std::exchange(replica->reads, {}))
-    one.done(refused(Errc::busy, "full"));
-  settle();
+  fail_open(refusal(Errc::busy, "full"));
   take_received(client);
   EXPECT_EQ(ask(client, "MULTI\r\nINCR a\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
 }
@@ -339,11 +211,62 @@ TEST_F(TransactionTest, ForgetsAWatchThatFailedAsItForgetsWatchedKeys) {
   Client& client = connect();
   for (const std::string_view forget : {"UNWATCH\r\n", "MULTI\r\nDISCARD\r\n", "RESET\r\n"}) {
     send(client, "WATCH a\r\nPING\r\n");
-    for (Read& one : std::exchange(replica->reads, {}))
-      one.done(refused(Errc::busy, "full"));
+    fail_open(refusal(Errc::busy, "full"));
     ask(client, forget);
     EXPECT_EQ(ask(client, "MULTI\r\nPING\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n+PONG\r\n");
   }
+}
+
+TEST_F(TransactionTest, GetsAllItsRepliesTogetherIfItIsShort) {
+  start();
+  Client& client = connect();
+  for (const std::size_t commands : {1U, 16U, 20U}) {
+    const std::string early = "+OK\r\n" + repeated("+QUEUED\r\n", commands);
+    send(client, "MULTI\r\n" + repeated("DEL k\r\n", commands) + "EXEC\r\n");
+    EXPECT_EQ(client.received, commands <= 16 ? "" : early);
+    EXPECT_EQ(ask(client, ""),
+              early + "*" + std::to_string(commands) + "\r\n" + repeated(":0\r\n", commands));
+  }
+}
+
+TEST_F(TransactionTest, SharesABatchWithOthersUnlessItWatchesKeys) {
+  start();
+  Client& client = connect();
+  const std::string both = "MULTI\r\nINCR n\r\nINCR n\r\nEXEC\r\n";
+  EXPECT_THAT(ask(client, both + "GET n\r\n" + both), EndsWith("*2\r\n:3\r\n:4\r\n"));
+  EXPECT_THAT(ask(client, "WATCH k\r\nINCR k\r\n" + both + "INCR n\r\n"),
+              EndsWith("*-1\r\n:5\r\n"));
+  EXPECT_THAT(replica->write_batches, ElementsAre(5U, 1U, 2U, 1U));
+}
+
+TEST_F(TransactionTest, MayHaveCommandsOfTheServer) {
+  start();
+  Client& client = connect();
+  EXPECT_THAT(
+      ask(client,
+          "MULTI\r\nSET k v\r\nCLIENT SETNAME me\r\nSELECT 16\r\nGET k\r\nSELECT 1\r\n"
+          "INCR k\r\nEXEC\r\nCLIENT GETNAME\r\nGET k\r\n"),
+      EndsWith("*6\r\n+OK\r\n+OK\r\n-ERR DB index is out of range\r\n$1\r\nv\r\n+OK\r\n:1\r\n"
+               "$2\r\nme\r\n$1\r\n1\r\n"));
+  EXPECT_THAT(ask(client, "MULTI\r\nTIME\r\nECHO x\r\nEXEC\r\n"),
+              StartsWith("+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n*2\r\n$"));
+}
+
+TEST_F(TransactionTest, WatchesAKeyInTheDatabaseOfItsWatchAndSelectsNoneIfItFails) {
+  start();
+  EXPECT_THAT(ask_all(connect(), {"SELECT 1", "WATCH k", "SET k v", "SELECT 0", "MULTI", "SELECT 1",
+                                  "EXEC", "GET k"}),
+              EndsWith("*-1\r\n$-1\r\n"));
+}
+
+// A client that sends a pipeline sees the error of WATCH too late.
+TEST_F(TransactionTest, IsNotExecutedAfterAWatchThatFailed) {
+  start();
+  Client& client = connect();
+  send(client, "WATCH a b\r\nMULTI\r\nINCR a\r\nEX");
+  fail_open(refusal(Errc::not_leader, "no leader"));
+  EXPECT_THAT(ask(client, "EC\r\n"), EndsWith("no leader\r\n+OK\r\n+QUEUED\r\n*-1\r\n"));
+  EXPECT_EQ(ask(client, "MULTI\r\nINCR a\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
 }
 
 }  // namespace

@@ -1,0 +1,136 @@
+#include "server/redis/redis_fixture_test.hpp"
+
+namespace proa::server {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::StartsWith;
+
+struct BatchOfAClient : WholePipelineTest {
+  Client& begin(RedisServerOptions options = {}) {
+    start(std::move(options));
+    return connect();
+  }
+};
+
+// A client expects to read what it has just written, and not what it writes afterwards.
+TEST_F(BatchOfAClient, IsOneEntryIfItHasAWriteAndOtherwiseOneRead) {
+  Client& client = begin();
+  EXPECT_EQ(ask(client, "GET k\r\nSET k 1\r\nPING\r\nGET k\r\nNO\r\nINCR k\r\nECHO e\r\n"),
+            "$-1\r\n+OK\r\n+PONG\r\n$1\r\n1\r\n-ERR unknown command 'NO'\r\n:2\r\n$1\r\ne\r\n");
+  EXPECT_EQ(ask(client, "GET k\r\nPING\r\nSTRLEN k\r\n"), "$1\r\n2\r\n+PONG\r\n:1\r\n");
+  EXPECT_THAT(replica->write_batches, ElementsAre(4U));
+  EXPECT_THAT(replica->read_batches, ElementsAre(2U));
+}
+
+// The replica answers open batches in any order.
+TEST_F(BatchOfAClient, TakesWhatHasArrivedWhileTheLastOneWasUnderWay) {
+  Client& client = begin();
+  for (const char* const request : {"GET n\r\n", "GET n\r\n", "INCR n\r\n", "GET n\r\n"})
+    send(client, request);
+  EXPECT_EQ(replica->reads.size() + replica->writes.size(), 1U);
+  EXPECT_EQ(ask(client, ""), "$-1\r\n$-1\r\n:1\r\n$1\r\n1\r\n");
+  EXPECT_THAT(replica->write_batches, ElementsAre(3U));
+}
+
+TEST_F(BatchOfAClient, HasNoMoreRequestsThanTheLimit) {
+  Client& client = begin({.commands_in_flight_max = 4});
+  EXPECT_EQ(ask(client, repeated("DEL n\r\n", 10)), repeated(":0\r\n", 10));
+  EXPECT_THAT(replica->write_batches, ElementsAre(4U, 4U, 2U));
+}
+
+TEST_F(BatchOfAClient, GivesEachCommandItsDatabaseAndProtocol) {
+  Client& client = begin();
+  const std::string replies = ask(client,
+                                  "SET k 1\r\nSELECT 15\r\nGET k\r\nHELLO 3\r\nGET k\r\nSELECT "
+                                  "16\r\nINCR k\r\nSELECT 0\r\nINCR k\r\n");
+  EXPECT_THAT(replies, StartsWith("+OK\r\n+OK\r\n$-1\r\n%7\r\n"));
+  EXPECT_THAT(replies,
+              ::testing::EndsWith("_\r\n-ERR DB index is out of range\r\n:1\r\n+OK\r\n:2\r\n"));
+  EXPECT_THAT(replica->write_batches, ElementsAre(5U));
+  EXPECT_EQ(ask(client, "SELECT 15\r\nRESET\r\nGET k\r\n"), "+OK\r\n+RESET\r\n$1\r\n2\r\n");
+}
+
+TEST_F(BatchOfAClient, IsAskedAgainForTheReadsThatWereNotAnswered) {
+  Client& client = begin();
+  ask(client, "SET k v\r\n");
+  replica->read_reply_bytes = 1;
+  EXPECT_EQ(
+      ask(client, "GET k\r\nPING\r\nMULTI\r\nGET k\r\nGET x\r\nEXEC\r\nSTRLEN k\r\nPING\r\n"),
+      "$1\r\nv\r\n+PONG\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n$1\r\nv\r\n$-1\r\n:1\r\n+PONG\r\n");
+  EXPECT_THAT(replica->read_batches, ElementsAre(4U, 3U, 1U));
+}
+
+TEST_F(BatchOfAClient, AsksForTheRestOfAReadOnlyWhenTheClientHasRoom) {
+  Client& client = begin({.unsent_bytes_max = 1000});
+  ask(client, "SETRANGE k 9999 x\r\n");
+  replica->read_reply_bytes = 1;
+  client.reads = false;
+  ask(client, repeated("GET k\r\n", 50));
+  EXPECT_LT(replica->read_batches.size(), 20U);
+  client.reads = true;
+  EXPECT_EQ(ask(client, "").size(), 50 * 10'010U);
+}
+
+TEST_F(BatchOfAClient, BecomesAnEntryIfAReadNeedsTheLog) {
+  Client& client = begin();
+  send(client, "GET k\r\nSTRLEN k\r\n");
+  kv::Replies first = {.bytes = {.text = "$-1\r\n"}, .end = kv::Replies::End::needs_log};
+  first.close();
+  std::exchange(replica->reads, {}).at(0).done(first);
+  EXPECT_EQ(ask(client, ""), "$-1\r\n:0\r\n");
+  EXPECT_THAT(replica->write_batches, ElementsAre(1U));
+}
+
+TEST_F(BatchOfAClient, HasAnUnknownOutcomeIfRepliesAreMissing) {
+  Client& client = begin();
+  send(client, "INCR n\r\n");
+  std::exchange(replica->writes, {}).at(0).done(kv::Replies{});
+  EXPECT_THAT(ask(client, ""), StartsWith("-TIMEOUT outcome unknown"));
+}
+
+TEST_F(BatchOfAClient, HasABlockingCommandAloneUnlessItIsInATransaction) {
+  Client& client = begin();
+  EXPECT_EQ(ask(client, "RPUSH l a\r\nBLPOP l 0\r\nMULTI\r\nBLPOP l 0\r\nEXEC\r\nLLEN l\r\n"),
+            ":1\r\n*2\r\n$1\r\nl\r\n$1\r\na\r\n+OK\r\n+QUEUED\r\n*1\r\n*-1\r\n:0\r\n");
+  EXPECT_THAT(replica->write_batches, ElementsAre(1U, 1U, 2U));
+}
+
+TEST_F(BatchOfAClient, GetsOomOnlyForWhatAddsDataAndInFewRounds) {
+  Client& client = begin();
+  replica->keys_max = 0;
+  const std::string transactions =
+      "MULTI\r\nDEL k\r\nSET k 1\r\nEXEC\r\nMULTI\r\nDEL k\r\nEXEC\r\n";
+  EXPECT_EQ(ask(client, repeated("GET k\r\nSET k 1\r\nDEL k\r\n", 100) + transactions),
+            repeated("$-1\r\n" + kOutOfMemoryReply + ":0\r\n", 100) +
+                "+OK\r\n+QUEUED\r\n+QUEUED\r\n-EXECABORT Transaction discarded because of: " +
+                kOutOfMemoryReply.substr(1) + "+OK\r\n+QUEUED\r\n*1\r\n:0\r\n");
+  EXPECT_LE(replica->write_batches.size(), 5U);
+}
+
+TEST_F(BatchOfAClient, TakesAsManyWritesAsFitAndTheMemoryThatItFrees) {
+  Client& client = begin();
+  replica->keys_max = 100;
+  for (int key = 0; key < 1000; ++key)
+    client.to_send += "SET " + std::to_string(key) + " v\r\n";
+  EXPECT_TRUE(ask(client, "DEL 0\r\nSET last v\r\n") ==
+              repeated("+OK\r\n", 100) + repeated(kOutOfMemoryReply, 900) + ":1\r\n+OK\r\n");
+  EXPECT_LE(replica->write_batches.size(), 30U);
+}
+
+TEST_F(BatchOfAClient, FollowsTheMemoryLimitAndPolicyOfTheCluster) {
+  Client& client = begin({.memory_max = 1'000'000});
+  replica->bytes = 500'000;
+  EXPECT_EQ(ask(client, "CONFIG SET maxmemory 100000\r\nCONFIG GET maxmemory\r\n"),
+            "+OK\r\n*2\r\n$9\r\nmaxmemory\r\n$6\r\n100000\r\n");
+  EXPECT_EQ(ask(client, "SET k v\r\n"), kOutOfMemoryReply);
+  ask(client, "CONFIG SET maxmemory-policy allkeys-lru\r\n");
+  EXPECT_EQ(ask(client, "SET k v\r\n"), "+OK\r\n");
+  EXPECT_THAT(ask(client, "INFO memory\r\n"), HasSubstr("maxmemory_policy:allkeys-lru\r\n"));
+  EXPECT_THAT(logger->lines, IsEmpty());
+}
+
+}  // namespace
+}  // namespace proa::server
