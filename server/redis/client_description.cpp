@@ -1,5 +1,7 @@
 #include "server/redis/client_description.hpp"
 
+#include "server/redis/blocked_clients.hpp"
+
 namespace proa::server {
 namespace {
 
@@ -25,6 +27,7 @@ std::int64_t seconds(Duration span) {
 
 std::string flags_of(const ClientConnection& client) {
   std::string flags;
+  if (client.session().server->blocked->is_blocked(client.session().id)) flags += 'b';
   if (client.is_finishing()) flags += 'c';
   if (client.session().is_subscribed) flags += 'P';
   if (client.session().transaction) flags += 'x';

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "server/redis/blocked_clients.hpp"
 #include "server/redis/client_connection.hpp"
 
 namespace proa::server {
@@ -26,6 +27,9 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     context_->started_at = context_->runtime->now();
     context_->saves.last_time = context_->runtime->wall_clock().unix_seconds;
     context_->events.start(*context_->replica);
+    context_->blocked = std::make_shared<BlockedClients>(*context_);
+    context_->events.listen(
+        [&blocked = *context_->blocked](const kv::Events& events) { blocked.on_events(events); });
     end_idle_clients(context_->started_at);
     return streams_->listen([weak = weak_from_this()](std::unique_ptr<Stream> stream) {
       if (const auto self = weak.lock()) self->accept(std::move(stream));

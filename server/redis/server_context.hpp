@@ -20,6 +20,7 @@
 
 namespace proa::server {
 
+class BlockedClients;
 class ClientConnection;
 
 /// The version of Redis whose commands this server has. Libraries choose commands by it.
@@ -68,6 +69,7 @@ struct ServerContext {
   std::shared_ptr<OpenBatches> open_batches = std::make_shared<OpenBatches>(runtime);
   std::vector<std::shared_ptr<ClientObserver>> observers = {};
   StoreEvents events = {};
+  std::shared_ptr<BlockedClients> blocked = {};
 
   void log(LogLevel level, const std::string& text) const {
     if (options.logger->enabled(level)) options.logger->log(level, text);
