@@ -4,7 +4,6 @@
 #include <bit>
 #include <cmath>
 #include <limits>
-#include <utility>
 
 namespace proa::kv {
 namespace {
@@ -86,6 +85,38 @@ std::optional<bool> raise_as_dense(std::string& text, Mark mark) {
   return raise_dense(text, mark);
 }
 
+struct RunPlace {
+  std::size_t at = kHeaderBytes;
+  std::size_t first = 0;  ///< register
+};
+
+/// The search begins at `previous`, which then is the run before that of the mark. So ascending
+/// marks read the text only once.
+std::optional<bool> raise_from(std::string& text, Mark mark, RunPlace& previous) {
+  if (is_dense(text) || mark.value > kSparseValueMax) return raise_as_dense(text, mark);
+  if (previous.first > 0 && mark.index < previous.first + run_at(text, previous.at).length)
+    previous = {};
+  for (RunPlace place = previous; place.at < text.size();) {
+    const Run run = run_at(text, place.at);
+    if (place.first + run.length <= mark.index) {
+      previous = place;
+      place = {place.at + run.bytes, place.first + run.length};
+      continue;
+    }
+    if (run.value >= mark.value) return false;
+    const std::size_t before = mark.index - place.first;
+    const std::string runs = encoded_run(run.value, before) + encoded_run(mark.value, 1) +
+                             encoded_run(run.value, run.length - before - 1);
+    if (runs.size() > run.bytes && text.size() + runs.size() - run.bytes > kSparseBytesMax) {
+      return raise_as_dense(text, mark);
+    }
+    text.replace(place.at, run.bytes, runs);
+    join_runs(text, previous.at);
+    return true;
+  }
+  return std::nullopt;
+}
+
 // The two series of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches".
 
 double sigma(double x) {
@@ -148,8 +179,12 @@ void make_count_stale(std::span<char> text) { text[kHeaderBytes - 1] |= '\x80'; 
 bool merge_into(Registers& registers, std::string_view text) {
   std::size_t index = 0;
   if (is_dense(text)) {
-    for (std::uint8_t& value : registers)
-      value = std::max(value, dense_register(text, index++));
+    for (std::size_t at = kHeaderBytes; at < kDenseBytes; at += 3) {
+      std::uint64_t four = lowest_byte_first({text.data() + at, 3});
+      for (const std::size_t end = index + 4; index < end; four >>= kRegisterBits, ++index)
+        registers[index] =
+            std::max(registers[index], static_cast<std::uint8_t>(four & kRegisterMax));
+    }
     return true;
   }
   for (std::size_t at = kHeaderBytes; at < text.size();) {
@@ -186,8 +221,9 @@ bool make_dense(std::string& text) {
   text.resize(kHeaderBytes);
   text.resize(kDenseBytes);
   text[kFormAt] = 0;
-  for (std::size_t index = 0; index < kRegisters; ++index)
-    raise_dense(text, {index, registers[index]});
+  for (std::size_t index = 0; index < kRegisters; ++index) {
+    if (registers[index] > 0) raise_dense(text, {index, registers[index]});
+  }
   return true;
 }
 
@@ -209,28 +245,15 @@ bool raise_dense(std::span<char> text, Mark mark) {
 }
 
 std::optional<bool> raise(std::string& text, Mark mark) {
-  if (is_dense(text) || mark.value > kSparseValueMax) return raise_as_dense(text, mark);
-  std::size_t previous_at = kHeaderBytes;
-  std::size_t first = 0;
-  for (std::size_t at = kHeaderBytes; at < text.size();) {
-    const Run run = run_at(text, at);
-    if (first + run.length <= mark.index) {
-      first += run.length;
-      previous_at = std::exchange(at, at + run.bytes);
-      continue;
-    }
-    if (run.value >= mark.value) return false;
-    const std::size_t before = mark.index - first;
-    const std::string runs = encoded_run(run.value, before) + encoded_run(mark.value, 1) +
-                             encoded_run(run.value, run.length - before - 1);
-    if (runs.size() > run.bytes && text.size() + runs.size() - run.bytes > kSparseBytesMax) {
-      return raise_as_dense(text, mark);
-    }
-    text.replace(at, run.bytes, runs);
-    join_runs(text, previous_at);
-    return true;
+  RunPlace start;
+  return raise_from(text, mark, start);
+}
+
+void raise_all(std::string& text, const Registers& registers) {
+  RunPlace start;
+  for (std::size_t index = 0; index < kRegisters; ++index) {
+    if (registers[index] > 0) raise_from(text, {index, registers[index]}, start);
   }
-  return std::nullopt;
 }
 
 }  // namespace hyperloglog

@@ -48,6 +48,7 @@ std::uint8_t dense_register(std::string_view text, std::size_t index);
 bool raise_dense(std::span<char> text, Mark mark);  ///< whether the register has changed
 /// The same for both forms. A sparse text becomes dense when it does in Redis.
 std::optional<bool> raise(std::string& text, Mark mark);
+void raise_all(std::string& text, const Registers& registers);  ///< `text` is not damaged
 
 }  // namespace hyperloglog
 }  // namespace proa::kv

@@ -93,9 +93,7 @@ void pfmerge(Call& call) {
   std::string text = before == nullptr ? hyperloglog::empty() : std::string{before->text()};
   // The merge has checked the runs of `text`, so these steps cannot fail.
   if (merged.has_dense) hyperloglog::make_dense(text);
-  for (std::size_t index = 0; index < hyperloglog::kRegisters; ++index) {
-    if (merged.registers[index] > 0) hyperloglog::raise(text, {index, merged.registers[index]});
-  }
+  hyperloglog::raise_all(text, merged.registers);
   store_hyperloglog(call, text);
   call.reply.ok();
 }

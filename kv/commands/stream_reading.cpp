@@ -178,20 +178,19 @@ class GroupRead {
   /// False: the command runs as a read, and has to change the stream.
   bool run(StreamsReply& reply) {
     const auto consumer = stream_->groups.find(group_, read_.consumer);
-    const bool reads_history = history_after_ != StreamId::max();
-    if (reads_history && consumer) find_history(consumer->number);
-    if (!reads_history && read_.claim_after) find_claimable();
-    const bool has_new = !reads_history && has_entries_after(*stream_, group_.last_delivered);
-    if (reads_history || has_new || !pending_.empty()) reply.begin_stream(key_);
+    if (reads_history() && consumer) find_history(consumer->number);
+    if (!reads_history() && read_.claim_after) find_claimable();
+    const bool has_new = !reads_history() && has_entries_after(*stream_, group_.last_delivered);
+    if (reads_history() || has_new || !pending_.empty()) reply.begin_stream(key_);
     if (consumer && !has_new && pending_.empty()) {
-      if (reads_history) call_.reply.array(0);
+      if (reads_history()) call_.reply.array(0);
       return true;
     }
     auto* stream = call_.keys.write<Stream>(key_);
     if (stream == nullptr) return false;
     stream_ = stream;
     StreamReceiver receiver{call_, key_, *stream, group_, read_.consumer};
-    if (reads_history) {
+    if (reads_history()) {
       deliver_history(*stream);
     } else if (has_new || !pending_.empty()) {
       deliver(*stream, receiver);
@@ -200,6 +199,7 @@ class GroupRead {
     return true;
   }
 
+  bool reads_history() const { return history_after_ != StreamId::max(); }
   /// Milliseconds until the oldest pending entry can be claimed.
   std::int64_t claimable_in() const { return claimable_in_; }
 
@@ -302,7 +302,7 @@ void xread(Call& call) {
 }
 
 void xreadgroup(Call& call) {
-  const std::optional<StreamRead> read = parse_stream_read(call, /*is_for_group=*/true);
+  std::optional<StreamRead> read = parse_stream_read(call, /*is_for_group=*/true);
   if (!read || !check_read_streams(call, *read)) return;
   StreamsReply reply{call.reply};
   std::int64_t retry_after = kClaimRetryMax;
@@ -310,6 +310,7 @@ void xreadgroup(Call& call) {
     GroupRead one{call, *read, i};
     if (!one.run(reply)) return;
     retry_after = std::min(retry_after, one.claimable_in());
+    if (one.reads_history()) read->claim_after.reset();  // as in Redis, also for the later streams
   }
   reply.finish();
   if (!reply.empty() || !read->timeout) return;
