@@ -133,7 +133,12 @@ class RedisComparison : public ::testing::TestWithParam<std::tuple<Group, Protoc
     own.now = {std::stoll(time[0].substr(1)) * 1000 + std::stoll(time[1].substr(1)) / 1000};
   }
 
+  bool has_stored_count(const std::string& key) { return own({"getbit", key, "120"}) == "0"; }
+
   std::string ask_redis(const Command& row, const Words& words) {
+    // With one key Redis would store the count in the string, which Proa does not.
+    if (row.name == "pfcount" && words.size() == 2 && !has_stored_count(words[1]))
+      return redis->ask({words[0], words[1], words[1]});
     if (!row.has(kBlocking) || !row.takes(words.size())) return redis->ask(words);
     redis->ask({"MULTI"});
     redis->ask(words);
@@ -160,7 +165,6 @@ class RedisComparison : public ::testing::TestWithParam<std::tuple<Group, Protoc
     std::vector<std::string> lines = {"type K", reads.at(type), "pexpiretime K"};
     if (type == "hash") lines.emplace_back("hpexpiretime K fields 5 a b c d e");
     if (type == "stream") lines.emplace_back("xinfo groups K");
-    if (type == "string" && own({"getrange", key, "0", "3"}) == "'HYLL'") lines[1] = "pfcount K";
     for (const std::string& line : lines) {
       Words words = words_of(line);
       std::ranges::replace(words, "K", key);
