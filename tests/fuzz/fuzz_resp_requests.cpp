@@ -2,6 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "server/redis/reply_parser.hpp"
 #include "server/redis/request_parser.hpp"
@@ -19,14 +20,30 @@ constexpr RequestLimits kLimits{.arguments = 100,
                                 .line_bytes = 200,
                                 .skipped_bytes = 3000};
 
-using Outcome = Result<std::optional<Request>>;
+/// A Request that owns its arguments.
+struct KeptRequest {
+  std::size_t bytes = 0;
+  std::vector<std::string> arguments = {};
+  std::string refusal = {};
+};
+
+using Outcome = Result<std::optional<KeptRequest>>;
+
+Outcome next_of_copy(RequestParser& parser, ByteView unread) {
+  const SharedBytes copy = SharedBytes::copy_of(unread);
+  PROA_TRY(const std::optional<Request> request, parser.next(copy));
+  if (!request) return std::nullopt;
+  return KeptRequest{.bytes = request->bytes,
+                     .arguments = {request->arguments.begin(), request->arguments.end()},
+                     .refusal = request->refusal};
+}
 
 /// A request that is too large comes in several results, of which the last one has the refusal.
 Outcome in_pieces(ByteView input, std::size_t step) {
   RequestParser parser{kLimits};
   std::size_t taken = 0;
   for (std::size_t size = 0;;) {
-    Outcome outcome = parser.next(SharedBytes::copy_of(input.subspan(taken, size - taken)));
+    Outcome outcome = next_of_copy(parser, input.subspan(taken, size - taken));
     if (!outcome) return outcome;
     if (outcome->has_value()) {
       taken += (*outcome)->bytes;
@@ -39,13 +56,11 @@ Outcome in_pieces(ByteView input, std::size_t step) {
   }
 }
 
-void test_encoding(const Request& request) {
+void test_encoding(const KeptRequest& request) {
   if (request.arguments.empty()) return;
-  std::vector<std::string_view> words;
-  for (const SharedBytes& argument : request.arguments)
-    words.push_back(text_of(argument));
-  const SharedBytes encoded = SharedBytes::take(encode_request(words));
-  const Outcome again = RequestParser{}.next(encoded);
+  const std::string encoded = encode_request({request.arguments.begin(), request.arguments.end()});
+  RequestParser parser;
+  const Outcome again = next_of_copy(parser, view_of(encoded));
   PROA_ASSERT(again.has_value());
   PROA_ASSERT(again->has_value());
   PROA_ASSERT((*again)->bytes == encoded.size());

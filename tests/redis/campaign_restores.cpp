@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "kv/level1/test_support.hpp"
+#include "kv/test_entries.hpp"
 
 namespace proa::redis {
 namespace {
@@ -32,7 +32,8 @@ class Backup final : public ByteSource {
     kv::Store store;
     const std::string value = value_of(number);
     for (const std::string& key : keys)
-      kv::apply(store, kv::SetCommand{.key = view_of(key), .value = view_of(value)}, {number});
+      PROA_ASSERT(kv::apply_entry(store, kv::batch_of_lines({"SET " + key + " " + value}), number)
+                      .has_value());
     return kv::snapshot_of(store);
   }
 
@@ -71,7 +72,8 @@ void CampaignRestores::restore() {
   if (!leader) return;
   restores_[number] = {.called = cluster_.scheduler().now()};
   auto backup = std::make_unique<Backup>(number, keys_);
-  const SnapshotMeta meta{.last = {.index = {number}}, .size = backup->size()};
+  SnapshotMeta meta{.last = {.index = {number}}, .size = backup->size()};
+  meta.configuration.configuration.level = kv::kLevel;
   cluster_.invariants().restore_asked(*leader);
   cluster_.raft(*leader)
       ->restore(meta, std::move(backup))

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <map>
 
-#include "kv/store.hpp"
+#include "kv/test_entries.hpp"
 #include "proa/node/detail/forwarded_calls.hpp"
 #include "proa/transport/calls/call_client.hpp"
 #include "proa/transport/calls/call_codec.hpp"
@@ -79,7 +79,7 @@ TEST_F(RedisCluster, AFollowerReturnsTheErrorsOfTheStore) {
                          .text = "ERR value is not an integer or out of range"}));
 }
 
-TEST_F(RedisCluster, APipelineOfWritesTakesFewEntriesAlsoThroughAFollower) {
+TEST_F(RedisCluster, APipelineOfWritesTakesOneEntryAlsoThroughAFollower) {
   for (const std::size_t server : {leader(), follower()}) {
     ASSERT_EQ(ask(server, {"SET", "n", "0"}), kOk);
     const LogIndex before = cluster.raft(leader())->status().last_log.index;
@@ -91,7 +91,7 @@ TEST_F(RedisCluster, APipelineOfWritesTakesFewEntriesAlsoThroughAFollower) {
                    });
     ASSERT_TRUE(cluster.run_for(1s));
     EXPECT_EQ(replies, 48);
-    EXPECT_EQ(cluster.raft(leader())->status().last_log.index, before + 3);
+    EXPECT_EQ(cluster.raft(leader())->status().last_log.index, before + 1);
   }
   EXPECT_THAT(ask(follower(), {"INFO"})->text, ::testing::HasSubstr("\nforwarded_writes:49\r"));
 }
@@ -332,8 +332,7 @@ TEST_F(RedisCluster, AForwardedWriteOfAnEarlierTermIsRefused) {
   auto calls =
       std::make_unique<CallClient>(runtime, layer, cluster.server(leader()).address, CallOptions{});
   const Term now = cluster.raft(leader())->status().term;
-  const SharedBytes command =
-      kv::encode_command(kv::SetCommand{.key = view_of("k"), .value = view_of("v")});
+  const SharedBytes command = kv::batch_of_lines({"SET k v"});
   std::vector<Result<SharedBytes>> answers;
   const auto forward = [&](Term term) {
     CallWriter body;

@@ -75,7 +75,7 @@ TEST(ExpiringKeys, HaveTheTimeOfTheClusterOnEveryServer) {
   EXPECT_EQ(servers.cluster.raft(leader)->status().last_log.index, last) << "reads need no entry";
 }
 
-TEST(ExpiringKeys, ExpireForATransactionOfGetsWhichNeedsAnEntryOnlyOnAFollower) {
+TEST(ExpiringKeys, ExpireForATransactionOfGetsWhichNeedsNoEntry) {
   Servers servers{3, {0s, 1h, -1h}};
   const std::size_t leader = servers.cluster.leader().value();
   const auto last = [&] { return servers.cluster.raft(leader)->status().last_log.index.value; };
@@ -88,7 +88,7 @@ TEST(ExpiringKeys, ExpireForATransactionOfGetsWhichNeedsAnEntryOnlyOnAFollower) 
     ASSERT_EQ(servers.ask(leader, {"SET", "k", "v", "PX", "1000"}), kOkReply);
     const std::uint64_t before = last();
     EXPECT_EQ(get(at).text, "v");
-    EXPECT_EQ(last() - before, at == leader ? 0U : 1U);
+    EXPECT_EQ(last(), before);
     ASSERT_TRUE(servers.cluster.run_for(1s));
     EXPECT_EQ(get(at).type, ReplyType::nil);
   }
@@ -101,7 +101,7 @@ TEST(ExpiringKeys, AreRemovedFromEveryServerWithoutARead) {
   }
   ASSERT_TRUE(servers.cluster.run_for(1s));
   for (std::size_t at = 0; at < 3; ++at)
-    EXPECT_EQ(static_cast<const kv::Store&>(*servers.cluster.fsm(at)).key_count(), 0U);
+    EXPECT_EQ(static_cast<const kv::Store&>(*servers.cluster.fsm(at)).figures().all.keys, 0U);
   EXPECT_EQ(servers.ask(0, {"SET", "k", "v", "EX", "100"}), kOkReply);
   const LogIndex last = servers.cluster.raft(0)->status().last_log.index;
   ASSERT_TRUE(servers.cluster.run_for(1s));
@@ -170,9 +170,9 @@ TEST(ExpiringKeys, AreRemovedAsFastAsLargeTransactionsAddThem) {
     while (servers.client->busy() && servers.cluster.step()) {
     }
   }
-  const auto& store = static_cast<const kv::Store&>(*servers.cluster.fsm(leader));
-  EXPECT_EQ(store.expired_key_count() + store.key_count(), 40 * kKeys);
-  EXPECT_LT(store.key_count(), 10 * kKeys);
+  const auto figures = static_cast<const kv::Store&>(*servers.cluster.fsm(leader)).figures();
+  EXPECT_EQ(figures.expired_keys + figures.all.keys, 40 * kKeys);
+  EXPECT_LT(figures.all.keys, 10 * kKeys);
 }
 
 TEST(ExpiringKeys, DoNotMakeAFollowerWaitForTheNextAppend) {

@@ -43,6 +43,7 @@ Result<Settings> settings_from(std::span<char* const> arguments) {
   for (std::size_t i = 4; i < arguments.size(); ++i)
     settings.cluster.servers.push_back(
         {.id = {"n" + std::to_string(i - 3)}, .address = {arguments[i]}});
+  settings.cluster.level = kv::kLevel;
   const std::size_t number = std::strtoul(arguments[1], nullptr, 10);
   if (number < 1 || number > settings.cluster.servers.size()) {
     return fail(Errc::invalid_config, "NUMBER is not the position of a peer address");

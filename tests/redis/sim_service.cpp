@@ -21,9 +21,7 @@ struct RedisService {
                                          .self = {"s" + std::to_string(parts.server + 1)},
                                          .calls = parts.call_server->port(),
                                          .memory = std::move(memory)})),
-        // The simulated clients have few open writes, and are to test combined ones too.
-        redis(parts.runtime, parts.clients, replica,
-              {.memory_max = memory_max, .open_writes_to_combine = 0}) {
+        redis(parts.runtime, parts.clients, replica, {.memory_max = memory_max}) {
     replica->serve(*parts.call_server);
     Fn<void()> start = [&parts] { PROA_ASSERT(parts.call_server->start().has_value()); };
     parts.runtime->run_on_loop(start);

@@ -115,6 +115,7 @@ void SimCluster::bootstrap_and_start() {
   const std::size_t founders = std::min(options_.founders, size());
   Configuration first{.servers = servers_};
   first.servers.resize(founders);
+  first.level = options_.config.level;
   for (std::size_t server = 0; server < founders; ++server) {
     auto process = new_process(server);
     Config config = options_.config;
