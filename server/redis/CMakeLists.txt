@@ -10,6 +10,8 @@ proa_library(server_redis
           reply_parser.cpp request_parser.cpp request_reader.cpp server_command.cpp
           server_commands.cpp slow_log_commands.cpp split_words.cpp subscribe_commands.cpp
           tracking_commands.cpp transaction.cpp
+          counted_replies.cpp event_watch.cpp pushes.cpp subscriptions.cpp tracked_keys.cpp
+          tracking.cpp
   TESTS   access_test.cpp client_batch_test.cpp client_commands_test.cpp client_connection_test.cpp client_deadline_test.cpp
           client_failures_test.cpp client_observer_test.cpp
           client_pipeline_test.cpp flush_queue_test.cpp long_work_test.cpp

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/redis/client_connection.hpp"
+#include "server/redis/counted_replies.hpp"
 #include "server/redis/error_text.hpp"
 
 namespace proa::server {
@@ -34,18 +35,35 @@ void BatchRunner::send() {
 }
 
 void BatchRunner::submit() {
+  SharedBytes encoded = batch_.encode(part_, session_.origin);
+  if (!part_.counts_subscribers) return submit(std::move(encoded), await_answer());
+  state_ = State::awaits_turn;
+  auto on_counted = [weak = session_.connection->weak_from_this(), this, ticket = ticket_,
+                     encoded](Result<CountedReplies> counted) {
+    const auto alive = weak.lock();
+    if (alive == nullptr || ticket != ticket_) return;
+    if (!counted) return set_answer(fail(std::move(counted).error()));
+    submit(encoded, [counts = *std::move(counted),
+                     done = await_answer()](Result<kv::Replies> answer) mutable {
+      if (answer) counts.put_into(*answer);
+      done(std::move(answer));
+    });
+  };
+  CountedReplies::fetch(session_.server, encoded, std::move(on_counted));
+}
+
+void BatchRunner::submit(SharedBytes encoded, ReplyDone done) {
   state_ = State::submitted;
   session_.server->open_batches->add(written_bytes());
   Replica& replica = *session_.server->replica;
-  SharedBytes encoded = batch_.encode(part_, session_.origin);
   if (part_.is_entry) {
     replica.write({.batch = std::move(encoded),
-                   .done = await_answer(),
+                   .done = std::move(done),
                    .client = session_.id,
                    .commands = part_.commands});
   } else {
     replica.read({.batch = std::move(encoded),
-                  .done = await_answer(),
+                  .done = std::move(done),
                   .commands = part_.commands,
                   .is_fast = batch_.is_fast(part_)});
   }

@@ -50,6 +50,7 @@ class BatchRunner {
   enum class State : std::uint8_t { idle, awaits_turn, submitted, late };
 
   void submit();
+  void submit(SharedBytes encoded, ReplyDone done);
   ReplyDone await_answer();
   void set_answer(Result<kv::Replies> answer);
   void stop_waiting();

@@ -53,6 +53,7 @@ ClientBatch::Part ClientBatch::next_part() const {
     part.commands += request.replies;
     part.bytes += request.bytes;
     part.is_entry = part.is_entry || request.is_entry() || needs_log_;
+    part.counts_subscribers = part.counts_subscribers || (request.flags & kv::kPubSub) != 0;
     part.needs_store = part.commands > 0 || watched_.size() > 0;
   }
   return part;

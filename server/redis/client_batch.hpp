@@ -55,6 +55,7 @@ class ClientBatch {
     std::size_t bytes = 0;
     bool is_entry = false;
     bool needs_store = false;
+    bool counts_subscribers = false;  ///< see CountedReplies
   };
 
   void add_reply(std::string_view encoded) { text_ += encoded; }

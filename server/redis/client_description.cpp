@@ -1,6 +1,8 @@
 #include "server/redis/client_description.hpp"
 
 #include "server/redis/blocked_clients.hpp"
+#include "server/redis/subscriptions.hpp"
+#include "server/redis/tracking.hpp"
 
 namespace proa::server {
 namespace {
@@ -31,6 +33,11 @@ std::string flags_of(const ClientConnection& client) {
   if (client.is_finishing()) flags += 'c';
   if (client.session().is_subscribed) flags += 'P';
   if (client.session().transaction) flags += 'x';
+  if (const auto* const tracker = client.session().server->tracking->find(client.session())) {
+    flags += 't';
+    if (tracker->has_broken_redirect) flags += 'R';
+    if (tracker->options.broadcasts) flags += 'B';
+  }
   return flags.empty() ? "N" : flags;
 }
 
@@ -50,8 +57,10 @@ std::string describe(const ClientConnection& client) {
   fields.add("idle", seconds(now - session.active_at));
   fields.add("flags", flags_of(client));
   fields.add("db", std::size_t{session.database});
-  for (const char* const none : {"sub", "psub", "ssub"})
-    fields.add(none, std::int64_t{0});
+  const Subscriptions& subscriptions = *session.server->subscriptions;
+  fields.add("sub", subscriptions.count_of(session, TopicKind::channel));
+  fields.add("psub", subscriptions.count_of(session, TopicKind::pattern));
+  fields.add("ssub", subscriptions.count_of(session, TopicKind::shard_channel));
   fields.add("multi", session.transaction
                           ? static_cast<std::int64_t>(session.transaction->commands.size())
                           : std::int64_t{-1});
@@ -66,7 +75,8 @@ std::string describe(const ClientConnection& client) {
   fields.add("events", client.unsent_bytes() > 0 ? "rw" : "r");
   fields.add("cmd", session.last_command.empty() ? "NULL" : session.last_command);
   fields.add("user", "default");
-  fields.add("redir", std::int64_t{-1});
+  const Tracking::Client* const tracker = session.server->tracking->find(session);
+  fields.add("redir", tracker == nullptr ? "-1" : std::to_string(tracker->options.redirect));
   fields.add("resp", static_cast<std::int64_t>(session.protocol));
   fields.add("lib-name", session.library_name);
   fields.add("lib-ver", session.library_version);

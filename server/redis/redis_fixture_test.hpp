@@ -13,6 +13,7 @@
 #include "proa/testing/sim/sim_stream.hpp"
 #include "proa/testing/sim/sim_streams.hpp"
 #include "server/redis/redis_server.hpp"
+#include "server/replica/subscriber_counts.hpp"
 
 // A RedisServer with clients on simulated streams and a replica that answers on request of the
 // test.
@@ -63,6 +64,15 @@ class FakeReplica final : public Replica {
   bool leads() const override { return now.role == Role::leader; }
   std::uint64_t stored_bytes() const override { return bytes.value_or(store.bytes()); }
   void snapshot(Fn<void(Result<void>)> done) override { snapshots.push_back(std::move(done)); }
+  void set_subscribers(TopicKind kind, const std::string& name, std::uint32_t count) override {
+    subscribers.set(now.self, kind, name, count);
+  }
+  void confirm_subscribers(ReplyDone done) override {
+    holds_confirmations ? confirmations.push_back(std::move(done)) : done(kv::Replies{});
+  }
+  void count_subscribers(const SharedBytes& questions, ReplyDone done) override {
+    done(subscribers.answer(questions));
+  }
 
   bool is_idle() const { return writes.empty() && reads.empty(); }
   void answer_all() {
@@ -109,6 +119,9 @@ class FakeReplica final : public Replica {
   std::uint64_t keys_max = UINT64_MAX;  ///< as a memory limit: each kDenyOom command needs a key
   std::vector<Write> writes = {};
   std::vector<Read> reads = {};
+  SubscriberCounts subscribers = {};
+  bool holds_confirmations = false;
+  std::vector<ReplyDone> confirmations = {};
   std::vector<Fn<void(Result<void>)>> snapshots = {};
   std::optional<std::uint64_t> bytes = {};      ///< instead of those of the store
   std::vector<std::size_t> write_batches = {};  ///< the number of commands in each

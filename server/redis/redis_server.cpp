@@ -6,6 +6,8 @@
 
 #include "server/redis/blocked_clients.hpp"
 #include "server/redis/client_connection.hpp"
+#include "server/redis/subscriptions.hpp"
+#include "server/redis/tracking.hpp"
 
 namespace proa::server {
 
@@ -30,6 +32,7 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     context_->blocked = std::make_shared<BlockedClients>(*context_);
     context_->events.listen(
         [&blocked = *context_->blocked](const kv::Events& events) { blocked.on_events(events); });
+    start_pushes();
     end_idle_clients(context_->started_at);
     return streams_->listen([weak = weak_from_this()](std::unique_ptr<Stream> stream) {
       if (const auto self = weak.lock()) self->accept(std::move(stream));
@@ -48,6 +51,7 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
   void set_replica(std::shared_ptr<Replica> replica) {
     const std::shared_ptr<Replica> before = std::exchange(context_->replica, std::move(replica));
     before->hand_over(*context_->replica);
+    if (context_->subscriptions != nullptr) context_->subscriptions->on_new_replica();
   }
 
   void close() {
@@ -61,6 +65,18 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
   ServerAddress address() const { return streams_->local_address(); }
 
  private:
+  void start_pushes() {
+    ServerContext& server = *context_;
+    server.tracking = std::make_shared<Tracking>(server);
+    server.subscriptions = std::make_shared<Subscriptions>(server);
+    server.observers.push_back(server.tracking);
+    server.observers.push_back(server.subscriptions);
+    server.events.listen([&server](const kv::Events& events) {
+      server.tracking->on_events(events);  // first, since a gap closes the subscribers
+      server.subscriptions->on_events(events);
+    });
+  }
+
   void accept(std::unique_ptr<Stream> stream) {
     if (stopping_) return;
     ++context_->counters.connections;

@@ -22,6 +22,8 @@ namespace proa::server {
 
 class BlockedClients;
 class ClientConnection;
+class Subscriptions;
+class Tracking;
 
 /// The version of Redis whose commands this server has. Libraries choose commands by it.
 inline constexpr std::string_view kRedisVersion = "8.8.0";
@@ -36,7 +38,8 @@ struct ServerCounters {
   std::uint64_t connections = 0;  ///< accepted
   std::uint64_t commands = 0;
   std::uint64_t error_replies = 0;
-  ReplicaStatus before = {};  ///< the counters of the replica at CONFIG RESETSTAT
+  std::uint64_t slow_subscribers = 0;  ///< disconnected at kUnsentPushBytesMax
+  ReplicaStatus before = {};           ///< the counters of the replica at CONFIG RESETSTAT
 };
 
 /// The snapshots of SAVE and BGSAVE.
@@ -70,6 +73,8 @@ struct ServerContext {
   std::vector<std::shared_ptr<ClientObserver>> observers = {};
   StoreEvents events = {};
   std::shared_ptr<BlockedClients> blocked = {};
+  std::shared_ptr<Subscriptions> subscriptions = {};
+  std::shared_ptr<Tracking> tracking = {};
 
   void log(LogLevel level, const std::string& text) const {
     if (options.logger->enabled(level)) options.logger->log(level, text);

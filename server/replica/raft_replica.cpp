@@ -9,6 +9,7 @@
 #include "server/replica/reads.hpp"
 #include "server/replica/reply_codec.hpp"
 #include "server/replica/request_errors.hpp"
+#include "server/replica/subscriber_reports.hpp"
 
 namespace proa::server {
 namespace {
@@ -33,6 +34,7 @@ struct RaftReplica::Running {
   std::shared_ptr<Interests> interests = {};
   std::shared_ptr<Reads> reads = {};
   std::shared_ptr<FollowerReads> follower_reads = {};
+  std::shared_ptr<SubscriberReports> subscribers = {};
   std::shared_ptr<Expirer> expirer = {};
   std::shared_ptr<Evictor> evictor = {};
   Subscription raft_events = {};
@@ -85,6 +87,7 @@ void RaftReplica::start() {
                                                    .writes = all.writes,
                                                    .interests = all.interests});
   all.follower_reads = std::make_shared<FollowerReads>(view, store_reads, all.interests);
+  all.subscribers = std::make_shared<SubscriberReports>(view, all.level, parts_.calls);
   all.expirer = std::make_shared<Expirer>(view, all.writes);
   if (parts_.memory != nullptr) {
     all.evictor = std::make_shared<Evictor>(view, all.writes, parts_.memory);
@@ -105,6 +108,7 @@ void RaftReplica::on_raft_event() {
   if (parts_.memory != nullptr) set_view_of_memory(led);
   running_->level->follow();
   running_->reads->follow();
+  running_->subscribers->follow();
   running_->expirer->follow();
 }
 
@@ -136,6 +140,18 @@ void RaftReplica::set_interest(kv::Interest interest) {
   const unsigned before = bits_of(running_->interests->own());
   running_->interests->set_own(interest);
   if ((bits_of(interest) & ~before) != 0) running_->reads->tell_interest();
+}
+
+void RaftReplica::set_subscribers(TopicKind kind, const std::string& name, std::uint32_t count) {
+  running_->subscribers->set(kind, name, count);
+}
+
+void RaftReplica::confirm_subscribers(ReplyDone done) {
+  running_->subscribers->confirm(std::move(done));
+}
+
+void RaftReplica::count_subscribers(const SharedBytes& questions, ReplyDone done) {
+  running_->subscribers->count(questions, std::move(done));
 }
 
 void RaftReplica::write(Write write) { running_->writes->write(std::move(write)); }
@@ -204,6 +220,14 @@ void RaftReplica::serve(CallServer& server) {
       if (self == nullptr) return respond(fail(stopped_error()));
       self->running_->follower_reads->on_call(body, std::move(respond));
     });
+    for (const std::uint8_t kind : {kCallReportSubscribers, kCallCountSubscribers}) {
+      server.on(kind, [weak = weak_from_this(), kind](const CallHello&, const SharedBytes& body,
+                                                      CallRespond respond) {
+        const auto self = weak.lock();
+        if (self == nullptr) return respond(fail(stopped_error()));
+        respond(self->running_->subscribers->census().on_call(kind, body));
+      });
+    }
   };
   parts_.runtime->run_on_loop(task);
 }

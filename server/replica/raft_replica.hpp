@@ -25,8 +25,8 @@ struct RaftReplicaParts {
 };
 
 /// The replicated store behind the Raft node of this process. It connects its parts: Writes, Reads,
-/// FollowerReads, Interests, Expirer and Evictor. Threads: the loop, unless a function says
-/// otherwise.
+/// FollowerReads, Interests, SubscriberReports, Expirer and Evictor. Threads: the loop, unless a
+/// function says otherwise.
 class RaftReplica final : public Replica, public std::enable_shared_from_this<RaftReplica> {
  public:
   /// Any thread but a lane, as is the destructor.
@@ -55,6 +55,9 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
     return forwarded_bytes_ == nullptr ? 0 : *forwarded_bytes_;
   }
   void snapshot(Fn<void(Result<void>)> done) override;
+  void set_subscribers(TopicKind kind, const std::string& name, std::uint32_t count) override;
+  void confirm_subscribers(ReplyDone done) override;
+  void count_subscribers(const SharedBytes& questions, ReplyDone done) override;
 
  private:
   struct Running;

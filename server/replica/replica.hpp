@@ -15,6 +15,7 @@
 #include "proa/base/fn.hpp"
 #include "proa/base/result.hpp"
 #include "proa/node/status.hpp"
+#include "server/replica/topic.hpp"
 
 namespace proa::server {
 
@@ -111,6 +112,17 @@ class Replica {
   /// Raft::snapshot.
   virtual void snapshot(Fn<void(Result<void>)> done) {
     done(refused(Errc::not_leader, "this server is starting"));
+  }
+  /// So many clients of this server now listen to the topic. The leader is told soon.
+  virtual void set_subscribers(TopicKind /*kind*/, const std::string& /*name*/,
+                               std::uint32_t /*count*/) {}
+  // These two try once, and `done` may run inside the call. Errors: unsupported_by_leader, at
+  // level 1; after others the caller may try again.
+  /// `done` gets no replies, once the leader has all that was set.
+  virtual void confirm_subscribers(ReplyDone done) { done(fail(cause_of_delay())); }
+  /// `done` gets what SubscriberCounts::answer says of the whole cluster.
+  virtual void count_subscribers(const SharedBytes& /*questions*/, ReplyDone done) {
+    done(fail(cause_of_delay()));
   }
   /// `next` gets all later requests. Passes those on that wait here, the listener and the
   /// interest.
