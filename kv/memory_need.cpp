@@ -12,7 +12,7 @@
 namespace proa::kv {
 namespace {
 
-constexpr std::uint64_t kBytesPerKey = 96;  ///< with a deadline, beside its name and value
+constexpr std::uint64_t kBytesPerNewKey = 96;  ///< with a deadline, beside its name and value
 constexpr std::uint64_t kBytesPerArgument = 32;
 
 /// Follows the sizes of keys through one batch.
@@ -101,7 +101,7 @@ MemoryNeed memory_need(const Batch& batch, const Store& store, std::uint64_t ope
   for (const Batch::Step& step : batch.steps) {
     const Command& command = *step.command;
     if (!command.has(kDenyOom)) continue;
-    std::uint64_t bytes = kBytesPerKey;
+    std::uint64_t bytes = kBytesPerNewKey;
     for (const std::string_view argument : batch.args_of(step).subspan(1))
       bytes += kBytesPerArgument + argument.size();
     need.bytes += bytes;
