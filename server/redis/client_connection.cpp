@@ -110,7 +110,7 @@ void ClientConnection::form_batch() {
   if (is_finishing_ || (needs_bytes_ && !reader_.has_ended() && !reader_.discards())) return;
   ServerContext& server = *session_.server;
   memory_.count();
-  server.memory.check(*server.replica, session_.active_at);
+  server.memory.check(*server.replica, server.runtime->now());
   step_bytes_ = unread_bytes();  // a pipeline waits as a whole, so that it stays one batch
   for (std::size_t left = requests_max(); left > 0; --left) {
     if (outbox_.bytes() + batch_.reply_bytes() >= memory_.unsent_bytes_max()) {
