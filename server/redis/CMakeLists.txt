@@ -2,7 +2,8 @@ proa_library(server_redis
   LAYER   7
   DEPS    base model port kv server_replica
   SOURCES access.cpp batch_runner.cpp blocked_clients.cpp blocking_command.cpp
-          blocking_commands.cpp waiting_lines.cpp client_batch.cpp client_closing.cpp
+          blocking_commands.cpp waiting_lines.cpp command_counts.cpp monitors.cpp
+          slow_log.cpp client_batch.cpp client_closing.cpp
           client_commands.cpp client_connection.cpp client_deadline.cpp client_description.cpp
           client_memory.cpp command_commands.cpp command_description.cpp config_commands.cpp
           connection_commands.cpp dispatcher.cpp error_text.cpp flush_queue.cpp info_commands.cpp

@@ -281,7 +281,7 @@ void BlockedClients::watch_leader() {
     leader_seen_at_.reset();
     return server_.events.want(*server_.replica, &kv::Interest::collections, false);
   }
-  if (server_.replica->leads() || server_.replica->status().leader) leader_seen_at_ = now;
+  if (server_.knows_leader()) leader_seen_at_ = now;
   if (now - *leader_seen_at_ >= kPatience) {
     for (auto next = waiters_.begin(); next != waiters_.end();) {
       Waiter& waiter = next++->second;

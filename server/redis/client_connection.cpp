@@ -69,6 +69,7 @@ void ClientConnection::write_replies() {
     session_.server->log(LogLevel::debug, "client " + session_.remote +
                                               " has disconnected: " + written.error().detail);
   }
+  if (!outbox_.is_broken()) session_.server->counters.output_bytes += before - outbox_.bytes();
   const Instant now = session_.server->runtime->now();
   if (std::exchange(awaited_room_, !outbox_.empty()) || before >= LongWork::kReplyBytes)
     clock_.restart(now);

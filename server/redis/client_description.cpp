@@ -30,6 +30,7 @@ std::int64_t seconds(Duration span) {
 std::string flags_of(const ClientConnection& client) {
   std::string flags;
   if (client.session().server->blocked->is_blocked(client.session().id)) flags += 'b';
+  if (client.session().server->monitors->contains(client.session().id)) flags += 'O';
   if (client.is_finishing()) flags += 'c';
   if (client.session().is_subscribed) flags += 'P';
   if (client.session().transaction) flags += 'x';

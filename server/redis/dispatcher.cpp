@@ -6,6 +6,7 @@
 #include "kv/limits.hpp"
 #include "proa/base/detail/ascii.hpp"
 #include "server/redis/blocking_commands.hpp"
+#include "server/redis/config_commands.hpp"
 #include "server/redis/error_text.hpp"
 #include "server/replica/memory_budget.hpp"
 
@@ -30,13 +31,13 @@ Dispatcher::Outcome Dispatcher::handle(const resp::Request& request, const Chose
                                              " is closed: it sent an HTTP request, perhaps from a "
                                              "browser; this port speaks the Redis protocol only");
     session_.quits = true;
-  } else if (const std::string error = refusal_of(chosen); !error.empty()) {
+  } else if (const std::string error = refusal_of(chosen, request.arguments); !error.empty()) {
     refuse(request, chosen.row, error);
   } else {
     if (!fits_batch(request, chosen)) return Outcome::needs_next_batch;
     if (!ignores_pause && is_paused(chosen)) return Outcome::paused;
     session_.last_command = chosen.row->name;
-    run(request, chosen);
+    is_queued(chosen) ? queue(request, *chosen.row) : run_and_show(request, chosen);
   }
   session_.advance_reply_mode();
   return Outcome::handled;
@@ -61,7 +62,7 @@ std::size_t Dispatcher::queued_bytes_of(const ChosenCommand& chosen) const {
 }
 
 /// Why the command must not run. Empty: it may.
-std::string Dispatcher::refusal_of(const ChosenCommand& chosen) const {
+std::string Dispatcher::refusal_of(const ChosenCommand& chosen, kv::Args args) const {
   if (!chosen.error.empty()) return chosen.error;
   const kv::Command& row = *chosen.row;
   if (session_.needs_login && !row.has(kv::kNoAuth)) return "NOAUTH Authentication required.";
@@ -72,7 +73,7 @@ std::string Dispatcher::refusal_of(const ChosenCommand& chosen) const {
            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this "
            "context";
   }
-  return {};
+  return &row == config_set_ ? refusal_of_config_set(*session_.server, args) : std::string{};
 }
 
 /// The leader decides on a command behind a write that may free memory. A transaction that only
@@ -127,9 +128,13 @@ void Dispatcher::pass_reply() {
   clear_for_reuse(session_.reply.text);
 }
 
+void Dispatcher::run_and_show(const resp::Request& request, const ChosenCommand& chosen) {
+  run(request, chosen);
+  session_.server->monitors->show(session_, *chosen.row, request.arguments, session_.database);
+}
+
 void Dispatcher::run(const resp::Request& request, const ChosenCommand& chosen) {
   const kv::Command& row = *chosen.row;
-  if (is_queued(chosen)) return queue(request, row);
   if (executes(chosen)) return execute(request);
   if (chosen.own != nullptr) return run_own(request, chosen);
   if (&row == watch_) return watch(request);
@@ -143,7 +148,7 @@ void Dispatcher::run(const resp::Request& request, const ChosenCommand& chosen) 
 }
 
 void Dispatcher::run_own(const resp::Request& request, const ChosenCommand& chosen) {
-  run_command(*chosen.own, session_, request.arguments);
+  run_command(*chosen.row, session_, request.arguments);
   if (session_.later == nullptr) return pass_reply();
   PROA_ASSERT(chosen.has(kAlone));
   batch_.add(batched(request, BatchedRequest::Kind::command), *chosen.row, session_.context(),
@@ -175,6 +180,9 @@ void Dispatcher::execute(const resp::Request& request) {
         observer->on_submit(session_, *step.command, commands.args_of(step), step.context);
     }
   }
+  Monitors& monitors = *session_.server->monitors;
+  for (const HeldCommands::Step& step : commands.steps())
+    monitors.show(session_, *step.command, commands.args_of(step), step.context.database);
   BatchedRequest exec = batched(request, BatchedRequest::Kind::transaction);
   exec.bytes += session_.transaction->bytes + session_.watched.bytes();
   batch_.add(exec, commands, std::exchange(session_.watched, {}));

@@ -35,12 +35,13 @@ class Dispatcher {
   bool is_queued(const ChosenCommand& chosen) const;
   bool executes(const ChosenCommand& chosen) const;
   kv::Flags flags_of(const ChosenCommand& chosen) const;
-  std::string refusal_of(const ChosenCommand& chosen) const;
+  std::string refusal_of(const ChosenCommand& chosen, kv::Args args) const;
   bool lacks_memory(const ChosenCommand& chosen) const;
   bool is_paused(const ChosenCommand& chosen) const;
   bool fits_batch(const resp::Request& request, const ChosenCommand& chosen) const;
 
   void refuse(const resp::Request& request, const kv::Command* row, std::string_view error);
+  void run_and_show(const resp::Request& request, const ChosenCommand& chosen);
   void run(const resp::Request& request, const ChosenCommand& chosen);
   void run_own(const resp::Request& request, const ChosenCommand& chosen);
   void queue(const resp::Request& request, const kv::Command& row);
@@ -53,6 +54,7 @@ class Dispatcher {
   Session& session_;
   RequestReader& reader_;
   ClientBatch& batch_;
+  const kv::Command* config_set_ = all_commands().find("config|set");
   const kv::Command* exec_ = all_commands().find("exec");
   const kv::Command* select_ = all_commands().find("select");
   const kv::Command* watch_ = all_commands().find("watch");

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "proa/base/detail/ascii.hpp"
+#include "server/redis/blocked_clients.hpp"
 #include "server/redis/server_command.hpp"
 #include "server/redis/session.hpp"
 
@@ -18,13 +19,10 @@ class InfoText {
   explicit InfoText(kv::Args wanted) : wanted_(wanted) {}
 
   /// Begins a section. False: the client did not ask for it.
-  bool section(std::string_view name) {
-    chosen_ = wanted_.empty() || std::ranges::any_of(wanted_, [&](const std::string_view word) {
-                return equal_ignoring_case(word, name) || equal_ignoring_case(word, "all") ||
-                       equal_ignoring_case(word, "default") ||
-                       equal_ignoring_case(word, "everything");
-              });
-    if (!chosen_) return false;
+  bool section(std::string_view name, bool is_default = true) {
+    const bool is_chosen = has(name) || has("all") || has("everything") ||
+                           (is_default && (wanted_.empty() || has("default")));
+    if (!is_chosen) return false;
     if (!text_.empty()) text_ += "\r\n";
     text_ += "# " + std::string{name} + "\r\n";
     return true;
@@ -36,9 +34,13 @@ class InfoText {
   const std::string& text() const { return text_; }
 
  private:
+  bool has(std::string_view name) const {
+    return std::ranges::any_of(
+        wanted_, [name](std::string_view word) { return equal_ignoring_case(word, name); });
+  }
+
   kv::Args wanted_;
   std::string text_ = {};
-  bool chosen_ = false;
 };
 
 void server_section(InfoText& info, const ServerContext& server) {
@@ -48,15 +50,20 @@ void server_section(InfoText& info, const ServerContext& server) {
   info.line("redis_mode", "standalone");
   info.line("proa_version", server.options.version);
   info.line("tcp_port", parts_of(server.address).port);
-  info.line("uptime_in_seconds", static_cast<std::uint64_t>(
-                                     std::chrono::duration_cast<std::chrono::seconds>(up).count()));
+  info.line("uptime_in_seconds", static_cast<std::uint64_t>(up / std::chrono::seconds{1}));
+  info.line("uptime_in_days", static_cast<std::uint64_t>(up / std::chrono::days{1}));
 }
 
 void clients_section(InfoText& info, const ServerContext& server) {
   if (!info.section("Clients")) return;
   info.line("connected_clients", server.clients.size());
   info.line("maxclients", server.options.clients_max);
-  info.line("blocked_clients", 0);
+  info.line("blocked_clients", server.blocked->counts().clients);
+  info.line("clients_in_timeout_table", server.blocked->counts().with_timeout);
+}
+
+std::string with_two_decimals(std::uint64_t hundredths) {
+  return std::to_string(hundredths / 100) + "." + std::to_string(100 + hundredths % 100).substr(1);
 }
 
 /// As Redis writes it: 512B, 1.50K, 2.00M.
@@ -69,10 +76,7 @@ std::string human(std::uint64_t bytes) {
   if (unit == 0) return std::to_string(bytes) + "B";
   // Of the next smaller unit, so that the sum fits.
   const std::uint64_t small = bytes >> (kBitsOfUnit * (unit - 1));
-  const std::uint64_t hundredths = (small * 100 + 512) >> kBitsOfUnit;
-  const std::string digits = std::to_string(hundredths);
-  const std::size_t whole = digits.size() - 2;
-  return digits.substr(0, whole) + "." + digits.substr(whole) + kUnits[unit];
+  return with_two_decimals((small * 100 + 512) >> kBitsOfUnit) + kUnits[unit];
 }
 
 void memory_section(InfoText& info, const ServerContext& server) {
@@ -100,10 +104,16 @@ void stats_section(InfoText& info, const ServerContext& server, const ReplicaSta
   if (!info.section("Stats")) return;
   info.line("total_connections_received", server.counters.connections);
   info.line("total_commands_processed", server.counters.commands);
+  info.line("total_net_input_bytes", server.counters.input_bytes);
+  info.line("total_net_output_bytes", server.counters.output_bytes);
+  info.line("rejected_connections", server.counters.rejected_connections);
   info.line("total_error_replies", server.counters.error_replies);
   const ReplicaStatus& before = server.counters.before;
   info.line("expired_keys", status.store.expired_keys - before.store.expired_keys);
+  info.line("expired_subkeys", status.store.expired_fields - before.store.expired_fields);
   info.line("evicted_keys", status.store.evicted_keys - before.store.evicted_keys);
+  info.line("keyspace_hits", status.store.hits - before.store.hits);
+  info.line("keyspace_misses", status.store.misses - before.store.misses);
   info.line("forwarded_writes", status.forwarded_writes - before.forwarded_writes);
   info.line("forwarded_reads", status.forwarded_reads - before.forwarded_reads);
 }
@@ -136,6 +146,23 @@ void raft_section(InfoText& info, const ReplicaStatus& status) {
   info.line("raft_servers", status.servers);
 }
 
+void commands_section(InfoText& info, const CommandCounts& counts) {
+  if (!info.section("Commandstats", /*is_default=*/false)) return;
+  for (const CommandCounts::OfCommand& one : counts.commands()) {
+    const std::uint64_t hundredths = one.calls == 0 ? 0 : one.microseconds * 100 / one.calls;
+    info.line("cmdstat_" + std::string{one.row->name},
+              "calls=" + std::to_string(one.calls) + ",usec=" + std::to_string(one.microseconds) +
+                  ",usec_per_call=" + with_two_decimals(hundredths) + ",rejected_calls=" +
+                  std::to_string(one.rejected) + ",failed_calls=" + std::to_string(one.failed));
+  }
+}
+
+void errors_section(InfoText& info, const CommandCounts& counts) {
+  if (!info.section("Errorstats")) return;
+  for (const auto& [word, count] : counts.errors())
+    info.line("errorstat_" + word, "count=" + std::to_string(count));
+}
+
 void cluster_and_keyspace_sections(InfoText& info, const ReplicaStatus& status) {
   if (info.section("Cluster")) info.line("cluster_enabled", 0);
   if (!info.section("Keyspace")) return;
@@ -159,6 +186,8 @@ void server_info(Session& session, kv::Args args) {
   stats_section(info, server, status);
   replication_section(info, status);
   raft_section(info, status);
+  commands_section(info, server.counters.by_command);
+  errors_section(info, server.counters.by_command);
   cluster_and_keyspace_sections(info, status);
   session.writer().verbatim(info.text());
 }
@@ -173,7 +202,7 @@ constexpr auto kInfoCommands = std::to_array<ServerCommand>({
       .summary = "Returns facts about this server.",
       .tips = "nondeterministic_output request_policy:all_shards response_policy:special"},
      server_info,
-     kSlow},
+     kAlone | kSlow},
 });
 
 }  // namespace

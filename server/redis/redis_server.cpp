@@ -29,6 +29,7 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     context_->started_at = context_->runtime->now();
     context_->saves.last_time = context_->runtime->wall_clock().unix_seconds;
     context_->events.start(*context_->replica);
+    context_->observers.push_back(context_->monitors);
     context_->blocked = std::make_shared<BlockedClients>(*context_);
     context_->events.listen(
         [&blocked = *context_->blocked](const kv::Events& events) { blocked.on_events(events); });
@@ -79,7 +80,6 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
 
   void accept(std::unique_ptr<Stream> stream) {
     if (stopping_) return;
-    ++context_->counters.connections;
     const std::uint64_t id = ++last_id_;
     std::string remote = stream->remote();
     const Instant now = context_->runtime->now();
@@ -97,12 +97,18 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     if (const std::string_view why = access.refusal_of(address); !why.empty()) {
       if (!std::exchange(has_denied_, true))
         context_->log(LogLevel::warn, "client " + address + " is refused: " + std::string{why});
-      return connection->refuse(why);
+      return reject(*connection, why);
     }
     if (context_->clients.size() > context_->options.clients_max) {
-      return connection->refuse("ERR max number of clients reached");
+      return reject(*connection, "ERR max number of clients reached");
     }
+    ++context_->counters.connections;
     connection->start();
+  }
+
+  void reject(ClientConnection& connection, std::string_view error) {
+    ++context_->counters.rejected_connections;
+    connection.refuse(error);
   }
 
   void on_closed(std::uint64_t id) {
@@ -118,7 +124,8 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     Instant next = now + idle_max;
     for (const auto& [id, connection] : context_->clients) {
       const bool is_waiting = connection->awaits_answer() || connection->awaits_pause_end() ||
-                              connection->session().is_subscribed;
+                              connection->session().is_subscribed ||
+                              context_->monitors->contains(id);
       if (is_waiting) continue;
       connection->notice_slow_reading();
       const Instant due = connection->session().active_at + idle_max;

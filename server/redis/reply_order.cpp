@@ -85,7 +85,7 @@ void ReplyOrder::run_queued(const BatchedRequest& request, const Step& step) {
     session_.writer().error("ERR not executed: the replies of the transaction are too large");
   } else {
     session_.is_in_exec = true;
-    run_command(*server_command_of(*step.command), session_, batch_.args_of(step));
+    run_command(*step.command, session_, batch_.args_of(step));
     session_.is_in_exec = false;
     if (std::exchange(session_.later, nullptr) != nullptr)
       session_.writer().error(kNotInTransaction);

@@ -19,6 +19,7 @@ RequestReader::RequestReader(Session& session, AwaitedStream& stream)
 
 std::size_t RequestReader::read_into(std::span<std::byte> space) {
   const auto arrived = stream_->read_some(space);
+  session_.server->counters.input_bytes += arrived.value_or(0);
   if (arrived) return *arrived;
   has_ended_ = true;
   session_.server->log(LogLevel::debug, "client " + session_.remote +

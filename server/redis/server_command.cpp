@@ -105,17 +105,17 @@ ChosenCommand choose_command(kv::Args args) {
           .error = "ERR wrong number of arguments for '" + std::string{row->name} + "' command"};
 }
 
-void run_command(const ServerCommand& command, Session& session, kv::Args args) {
+void run_command(const kv::Command& row, Session& session, kv::Args args) {
   const ServerContext& server = *session.server;
-  const bool is_timed = !server.observers.empty();
+  const bool is_timed = !row.has(kv::kFast);  // reading the clock would take longer
   const Instant start = is_timed ? server.runtime->now() : Instant{};
   const std::uint8_t database = session.database;
-  command.run(session, args);
+  server_command_of(row)->run(session, args);
   if (session.later != nullptr) return;
   if (!session.reply.inserted.empty()) session.reply = {.text = session.reply.joined()};
   const Duration time = is_timed ? server.runtime->now() - start : Duration{};
   const std::string_view text = session.reply.text;
-  session.note({.row = is_timed ? all_commands().find(command.row.name) : &command.row,
+  session.note({.row = &row,
                 .args = args,
                 .database = database,
                 .microseconds = static_cast<std::uint32_t>(time / std::chrono::microseconds{1}),

@@ -65,8 +65,8 @@ ChosenCommand choose_command(kv::Args args);
 std::string unknown_subcommand_text(kv::Args args);
 
 /// Runs the command, notes it in the session, and leaves its reply in Session::reply. A command
-/// that sets Session::later is not noted.
-void run_command(const ServerCommand& command, Session& session, kv::Args args);
+/// that sets Session::later is not noted. `row` is one of all_commands().
+void run_command(const kv::Command& row, Session& session, kv::Args args);
 
 /// The number in SELECT, if there is such a database.
 std::optional<std::uint8_t> database_named(std::string_view word);

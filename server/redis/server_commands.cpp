@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <utility>
 
 #include "kv/integer.hpp"
 #include "proa/base/detail/ascii.hpp"
@@ -79,15 +80,36 @@ void lastsave(Session& session, kv::Args) {
 
 // A write is answered when a majority has it on disk. So all of this connection's earlier writes
 // are on at least that many servers besides the leader.
+std::uint64_t servers_with_writes(const Session& session) {
+  return session.server->replica->status().voters / 2;
+}
+
+/// False: the error is written.
+bool check_wait_timeout(kv::ReplyWriter& out, std::string_view word) {
+  const auto timeout = kv::parse_integer(word);
+  if (timeout >= 0) return true;
+  out.error(timeout ? "ERR timeout is negative" : "ERR timeout is not an integer or out of range");
+  return false;
+}
+
 void wait_for_replicas(Session& session, kv::Args args) {
   kv::ReplyWriter out = session.writer();
-  if (!kv::parse_integer(args[1])) {
-    return out.not_an_integer();
-  }
-  const auto timeout = kv::parse_integer(args[2]);
-  if (!timeout) return out.error("ERR timeout is not an integer or out of range");
-  if (*timeout < 0) return out.error("ERR timeout is negative");
-  out.integer(static_cast<std::int64_t>(session.server->replica->status().voters / 2));
+  if (!kv::parse_integer(args[1])) return out.not_an_integer();
+  if (check_wait_timeout(out, args[2])) out.count(servers_with_writes(session));
+}
+
+void wait_for_disks(Session& session, kv::Args args) {
+  kv::ReplyWriter out = session.writer();
+  const auto local = kv::parse_integer(args[1]);
+  if (!local) return out.not_an_integer();
+  if (*local != 0 && *local != 1)
+    return out.error("ERR value is out of range, value must between 0 and 1");
+  if (kv::parse_integer(args[2]).value_or(-1) < 0)
+    return out.error("ERR value is out of range, must be positive");
+  if (!check_wait_timeout(out, args[3])) return;
+  out.array(2);
+  out.integer(1);
+  out.count(servers_with_writes(session));
 }
 
 // ---- What this server does not record ----
@@ -113,6 +135,25 @@ void memory_doctor(Session& session, kv::Args) {
   session.writer().verbatim(
       "Keys, values and clients use " + std::to_string(used) + " bytes" +
       (max == 0 ? std::string{"; there is no limit.\n"} : " of " + std::to_string(max) + ".\n"));
+}
+
+void memory_stats(Session& session, kv::Args) {
+  ServerContext& server = *session.server;
+  server.memory.refresh(*server.replica);
+  const std::uint64_t keys = server.replica->status().store.all.keys;
+  const std::uint64_t data = server.replica->stored_bytes();
+  const auto figures = std::to_array<std::pair<std::string_view, std::uint64_t>>(
+      {{"total.allocated", server.memory.used()},
+       {"clients.normal", server.memory.client_bytes()},
+       {"keys.count", keys},
+       {"keys.bytes-per-key", keys == 0 ? 0 : data / keys},
+       {"dataset.bytes", data}});
+  kv::ReplyWriter out = session.writer();
+  out.map(figures.size());
+  for (const auto& [name, value] : figures) {
+    out.bulk(name);
+    out.count(value);
+  }
 }
 
 constexpr auto kServerCommands = std::to_array<ServerCommand>({
@@ -210,6 +251,14 @@ constexpr auto kServerCommands = std::to_array<ServerCommand>({
       .summary = "Has no effect.",
       .tips = "request_policy:all_shards response_policy:all_succeeded"},
      reply_ok},
+    {{.name = "memory|stats",
+      .arity = 2,
+      .group = kv::Group::server,
+      .since = "4.0.0",
+      .summary = "Returns the memory of keys and clients.",
+      .tips = "nondeterministic_output request_policy:all_shards response_policy:special"},
+     memory_stats,
+     kAlone},
     {{.name = "role",
       .arity = 1,
       .flags = kAnyTime | kv::kNoScript | kv::kFast | kv::kDangerous,
@@ -242,6 +291,16 @@ constexpr auto kServerCommands = std::to_array<ServerCommand>({
       .summary = "Returns how many other servers surely have the writes.",
       .tips = "request_policy:all_shards response_policy:agg_min"},
      wait_for_replicas,
+     kAlone},
+    {{.name = "waitaof",
+      .arity = 4,
+      .flags = kv::kNoScript,
+      .group = kv::Group::generic,
+      .since = "7.2.0",
+      .syntax = "numlocal:integer numreplicas:integer timeout:integer",
+      .summary = "Returns how many servers surely have the writes on disk.",
+      .tips = "request_policy:all_shards response_policy:agg_min"},
+     wait_for_disks,
      kAlone},
 });
 

@@ -10,11 +10,14 @@
 #include "proa/base/logger.hpp"
 #include "proa/port/runtime.hpp"
 #include "server/redis/client_observer.hpp"
+#include "server/redis/command_counts.hpp"
 #include "server/redis/flush_queue.hpp"
 #include "server/redis/long_work.hpp"
+#include "server/redis/monitors.hpp"
 #include "server/redis/open_batches.hpp"
 #include "server/redis/redis_server_options.hpp"
 #include "server/redis/server_memory.hpp"
+#include "server/redis/slow_log.hpp"
 #include "server/redis/store_events.hpp"
 #include "server/replica/replica.hpp"
 
@@ -36,7 +39,11 @@ inline HostPort parts_of(const std::string& address) {
 /// Counted since the start of the server or CONFIG RESETSTAT, for INFO.
 struct ServerCounters {
   std::uint64_t connections = 0;  ///< accepted
+  std::uint64_t rejected_connections = 0;
+  std::uint64_t input_bytes = 0;
+  std::uint64_t output_bytes = 0;
   std::uint64_t commands = 0;
+  CommandCounts by_command = {};
   std::uint64_t error_replies = 0;
   std::uint64_t slow_subscribers = 0;  ///< disconnected at kUnsentPushBytesMax
   ReplicaStatus before = {};           ///< the counters of the replica at CONFIG RESETSTAT
@@ -75,7 +82,10 @@ struct ServerContext {
   std::shared_ptr<BlockedClients> blocked = {};
   std::shared_ptr<Subscriptions> subscriptions = {};
   std::shared_ptr<Tracking> tracking = {};
+  std::shared_ptr<Monitors> monitors = std::make_shared<Monitors>();
+  SlowLog slow_log = {};
 
+  bool knows_leader() const { return replica->leads() || replica->status().leader; }
   void log(LogLevel level, const std::string& text) const {
     if (options.logger->enabled(level)) options.logger->log(level, text);
   }

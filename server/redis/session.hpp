@@ -79,6 +79,9 @@ struct Session {
   void note(const AnsweredCommand& command) {
     if (command.has_run) ++server->counters.commands;
     if (!command.error.empty()) ++server->counters.error_replies;
+    server->counters.by_command.add(command);
+    if (server->slow_log.may_concern(command, active_at))
+      server->slow_log.add_if_slow(*this, command);
     for (const auto& observer : server->observers)
       observer->on_answer(*this, command);
   }
