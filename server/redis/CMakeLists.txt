@@ -18,5 +18,6 @@ proa_library(server_redis
           client_pipeline_test.cpp flush_queue_test.cpp long_work_test.cpp
           redis_server_test.cpp reply_test.cpp request_parser_test.cpp
           server_commands_test.cpp transaction_test.cpp
+          cluster_messages_test.cpp subscriptions_test.cpp tracking_test.cpp
   TEST_DEPS runtime store testing
   TEST_LINK rapidcheck)
