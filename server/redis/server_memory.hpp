@@ -21,7 +21,8 @@ class ServerMemory {
   }
   void refresh(const Replica& replica) {
     const auto settings = replica.settings();
-    max_ = settings->memory_max.value_or(option_max_);
+    max_ = replica.memory_limit();
+    if (max_ == 0) max_ = settings->memory_max.value_or(option_max_);
     evicts_ = settings->policy != kv::EvictionPolicy::noeviction;
     leads_ = max_ > 0 && replica.leads();
     replica_bytes_ = replica.stored_bytes() + replica.forwarded_bytes();
