@@ -8,6 +8,8 @@
 #include "server/redis/blocked_clients.hpp"
 #include "server/redis/server_command.hpp"
 #include "server/redis/session.hpp"
+#include "server/redis/subscriptions.hpp"
+#include "server/redis/tracking.hpp"
 
 // INFO: sections with lines `name:value`.
 
@@ -60,6 +62,8 @@ void clients_section(InfoText& info, const ServerContext& server) {
   info.line("maxclients", server.options.clients_max);
   info.line("blocked_clients", server.blocked->counts().clients);
   info.line("clients_in_timeout_table", server.blocked->counts().with_timeout);
+  info.line("pubsub_clients", server.subscriptions->counts().clients);
+  info.line("tracking_clients", server.tracking->counts().clients);
 }
 
 std::string with_two_decimals(std::uint64_t hundredths) {
@@ -114,6 +118,15 @@ void stats_section(InfoText& info, const ServerContext& server, const ReplicaSta
   info.line("evicted_keys", status.store.evicted_keys - before.store.evicted_keys);
   info.line("keyspace_hits", status.store.hits - before.store.hits);
   info.line("keyspace_misses", status.store.misses - before.store.misses);
+  const Subscriptions::Counts topics = server.subscriptions->counts();
+  info.line("pubsub_channels", topics.channels);
+  info.line("pubsub_patterns", topics.patterns);
+  info.line("pubsubshard_channels", topics.shard_channels);
+  const Tracking::Counts tracked = server.tracking->counts();
+  info.line("tracking_total_keys", tracked.keys);
+  info.line("tracking_total_items", tracked.items);
+  info.line("tracking_total_prefixes", tracked.prefixes);
+  info.line("client_output_buffer_limit_disconnections", server.counters.slow_subscribers);
   info.line("forwarded_writes", status.forwarded_writes - before.forwarded_writes);
   info.line("forwarded_reads", status.forwarded_reads - before.forwarded_reads);
 }

@@ -1,10 +1,11 @@
 #include "server/redis/monitors.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <string>
-#include <utility>
 
 #include "server/redis/client_connection.hpp"
+#include "server/redis/pushes.hpp"
 #include "server/redis/shown_arguments.hpp"
 
 namespace proa::server {
@@ -53,17 +54,8 @@ void Monitors::on_close(Session& session) { sessions_.erase(session.id); }
 void Monitors::send(const Session& sender, const kv::Command& row, kv::Args args,
                     std::uint8_t database) {
   const SharedBytes line = SharedBytes::take(monitor_line(sender, row, args, database));
-  for (auto next = sessions_.begin(); next != sessions_.end();) {
-    Session& monitor = *next++->second;
-    if (monitor.connection->unsent_bytes() <= kUnsentBytesMax) {
-      monitor.connection->push(line);
-      continue;
-    }
-    monitor.server->log(LogLevel::warn, "client " + monitor.remote +
-                                            " is closed: it does not read the lines of MONITOR");
-    monitor.connection->disconnect();
-    on_close(monitor);
-  }
+  for (Session* const monitor : std::views::values(sessions_))
+    if (takes_push(*monitor)) monitor->connection->push(line);
 }
 
 }  // namespace proa::server

@@ -8,11 +8,9 @@
 
 namespace proa::server {
 
-/// The clients that have sent MONITOR. Threads: the loop.
+/// The clients that have sent MONITOR. kUnsentPushBytesMax holds for them. Threads: the loop.
 class Monitors final : public ClientObserver {
  public:
-  /// A monitor that has more unread bytes is disconnected.
-  static constexpr std::size_t kUnsentBytesMax = std::size_t{32} << 20;
   /// Of the arguments in a line, before they are escaped. The rest is only counted.
   static constexpr std::size_t kShownBytesMax = std::size_t{1} << 20;
 
