@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "kv/integer.hpp"
-#include "kv/store.hpp"
-#include "proa/testing/check/memory_snapshot.hpp"
+#include "tests/redis/campaign_commands.hpp"
+#include "tests/redis/campaign_digests.hpp"
 #include "tests/redis/campaign_faults.hpp"
+#include "tests/redis/campaign_jobs.hpp"
 #include "tests/redis/campaign_machines.hpp"
+#include "tests/redis/campaign_messages.hpp"
 #include "tests/redis/campaign_restores.hpp"
 #include "tests/redis/client_history.hpp"
 #include "tests/redis/expiring_key_model.hpp"
@@ -39,8 +41,7 @@ constexpr std::array kKeyUses = {KeyUse::plain,  KeyUse::plain,    KeyUse::value
 constexpr std::size_t kKeysThatLast = 4;
 constexpr Duration kFaultPhase = 60s;
 constexpr Duration kSettle = 30s;
-constexpr Duration kCatchUp = 1s;    ///< several heartbeats
-constexpr Duration kPatience = 12s;  ///< time that a client waits for a reply
+constexpr Duration kCatchUp = 1s;  ///< several heartbeats
 constexpr Duration kShortPatience = 300ms;
 constexpr std::size_t kPipelineMax = 8;
 constexpr Duration kGapMax = 10ms;     ///< between the requests of a pipeline
@@ -51,7 +52,8 @@ constexpr std::uint32_t kTag = 0x7000000;
 const char* const kUnknownDeadline = "an unknown time";
 
 testing::SimClusterOptions cluster_options(Random& random,
-                                           std::shared_ptr<const RedisServers>& redis) {
+                                           std::shared_ptr<const RedisServers>& redis,
+                                           CampaignDigests* digests) {
   testing::SimClusterOptions options{
       .seed = random.next(), .servers = random.percent(35) ? 5U : 3U, .wire = testing::Wire::bytes};
   options.config.heartbeat_timeout = options.config.election_timeout = 200ms;
@@ -74,6 +76,7 @@ testing::SimClusterOptions cluster_options(Random& random,
   for (std::uint64_t& percent : options.runtime.inline_percent)
     percent = random.percent(50) ? 90 : 20;
   redis = add_redis_service(options);
+  if (digests != nullptr) digests->watch(options);
   options.clocks.resize(options.servers);
   if (random.percent(50)) {
     for (testing::SimClock& clock : options.clocks)
@@ -103,10 +106,13 @@ class Campaign {
   Campaign(std::uint64_t seed, CampaignMix mix)
       : keys_(mix.restores ? kKeysThatLast : kKeyUses.size()),
         random_(seed),
-        cluster_(cluster_options(random_, redis_)),
+        // After a lost restore, servers differ at the same index.
+        cluster_(cluster_options(random_, redis_, mix.restores ? nullptr : &digests_)),
         faults_(cluster_, random_, tally_) {
     if (mix.machines) machines_.emplace(cluster_, random_, tally_, redis_);
     if (mix.restores) restores_.emplace(cluster_, random_, faults_, names_of(keys_));
+    if (!mix.restores) jobs_.emplace(stage_);
+    if (!mix.restores) messages_.emplace(stage_);
     for (std::size_t i = 0; i < kClients; ++i) {
       clients_.push_back(std::make_unique<SimClient>(cluster_.scheduler(), cluster_.streams(),
                                                      "client" + std::to_string(i), random_.next()));
@@ -120,6 +126,9 @@ class Campaign {
     cluster_.bootstrap_and_start();
     for (std::size_t i = 0; i < kClients; ++i)
       think(i);
+    commands_.emplace(stage_).start();
+    if (jobs_) jobs_->start(now() + kFaultPhase);
+    if (messages_) messages_->start();
     faults_.start();
     if (machines_) machines_->start();
     if (restores_) restores_->start();
@@ -133,7 +142,10 @@ class Campaign {
     report.tally.snapshots_taken = checked.snapshots_taken;
     report.tally.snapshots_restored =
         checked.snapshots_restored_at_start + checked.snapshots_installed;
-    report.violation = good ? history_.violation() : cluster_.invariants().violation();
+    report.tally.digests_compared = digests_.compared();
+    report.violation = digests_.violation();
+    if (!report.violation) report.violation = cluster_.invariants().violation();
+    if (!report.violation && good) report.violation = history_.violation();
     if (!report.violation) report.violation = violation_of_expiring_keys();
     report.history = history_.operations();
     std::ranges::copy(expiring_.operations(), std::back_inserter(report.history));
@@ -156,7 +168,7 @@ class Campaign {
   // ---- Clients ----
 
   void think(std::size_t client) {
-    if (is_settling_) return;
+    if (stage_.is_over) return;
     cluster_.scheduler().after(draw_time(random_, 60ms), kTag, [this, client] { act(client); });
   }
 
@@ -167,12 +179,12 @@ class Campaign {
   }
 
   Duration patience_of(std::size_t client) const {
-    const bool gives_up_early = !is_settling_ && (client == 0 || client >= kFirstReader);
+    const bool gives_up_early = !stage_.is_over && (client == 0 || client >= kFirstReader);
     return gives_up_early ? kShortPatience : kPatience;
   }
 
   void act(std::size_t client) {
-    if (is_settling_ || clients_[client]->busy()) return;
+    if (stage_.is_over || clients_[client]->busy()) return;
     const std::size_t server = server_for(client);
     const std::size_t key = random_.below(keys_);
     if (cluster_.leader() != server) ++tally_.through_followers;
@@ -365,7 +377,7 @@ class Campaign {
   /// Ends all faults and the load, starts all servers, writes and reads through each server, and
   /// compares the servers.
   bool settle() {
-    is_settling_ = true;
+    stage_.is_over = true;
     faults_.stop();
     if (machines_) machines_->stop();
     if (restores_) restores_->stop();
@@ -388,6 +400,8 @@ class Campaign {
       if (!is_served(server, {.words = {"SET", write.key, value}, .operation = write}))
         return false;
     }
+    if (jobs_ && !jobs_->finish()) return false;
+    if (messages_ && !messages_->finish()) return false;
     return compare_servers();
   }
 
@@ -406,24 +420,8 @@ class Campaign {
 
   bool compare_servers() {
     if (!cluster_.run_for(kCatchUp)) return false;
-    const auto applied = [this](std::size_t server) {
-      return cluster_.raft(server)->status().applied_index;
-    };
-    const std::optional<std::string> first = testing::snapshot_of(*cluster_.fsm(0));
-    for (std::size_t server = 1; server < cluster_.size(); ++server) {
-      const std::string who = "s" + std::to_string(server + 1);
-      if (applied(server) != applied(0)) {
-        cluster_.invariants().violated("without faults and load, " + who + " has applied " +
-                                       to_string(applied(server)) + ", s1 " +
-                                       to_string(applied(0)));
-        return false;
-      }
-      if (first && testing::snapshot_of(*cluster_.fsm(server)) == first) continue;
-      cluster_.invariants().violated("replicas differ: the snapshot of " + who +
-                                     " at the end holds other bytes than that of s1");
-      return false;
-    }
-    return true;
+    const std::optional<std::string> difference = difference_of_servers(cluster_);
+    return !difference || stage_.violated(*difference);
   }
 
   bool is_served(std::size_t server, const Request& request) {
@@ -442,9 +440,14 @@ class Campaign {
   std::size_t keys_;  ///< in use
   Random random_;
   std::shared_ptr<const RedisServers> redis_;
+  CampaignDigests digests_ = {};
   SimCluster cluster_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   CampaignTally tally_ = {};
+  CampaignStage stage_{cluster_, tally_};
+  std::optional<CampaignCommands> commands_;
+  std::optional<CampaignJobs> jobs_;
+  std::optional<CampaignMessages> messages_;
   CampaignFaults faults_;
   std::optional<CampaignMachines> machines_;
   std::optional<CampaignRestores> restores_;
@@ -453,38 +456,9 @@ class Campaign {
   std::map<std::string, Duration> lifetimes_;  ///< by the name of the deadline
   std::uint64_t values_ = 0;
   std::string last_failure_ = {};
-  bool is_settling_ = false;
 };
 
 }  // namespace
-
-void CampaignTally::add(const CampaignTally& other) {
-  seeds += other.seeds;
-  writes += other.writes;
-  for (std::size_t kind = 0; kind < writes_of.size(); ++kind)
-    writes_of[kind] += other.writes_of[kind];
-  reads += other.reads;
-  refused += other.refused;
-  unknown_told += other.unknown_told;
-  unknown_ended += other.unknown_ended;
-  through_followers += other.through_followers;
-  leader_crashes += other.leader_crashes;
-  pauses += other.pauses;
-  transfers += other.transfers;
-  vote_changes += other.vote_changes;
-  snapshots_taken += other.snapshots_taken;
-  snapshots_restored += other.snapshots_restored;
-  deadlines += other.deadlines;
-  expired += other.expired;
-  clock_steps += other.clock_steps;
-  watched += other.watched;
-  restores += other.restores;
-  restores_interrupted += other.restores_interrupted;
-  stuck += other.stuck;
-  stops += other.stops;
-  stops_by_errors += other.stops_by_errors;
-  not_taken += other.not_taken;
-}
 
 CampaignReport run_campaign(std::uint64_t seed, CampaignMix mix) {
   return Campaign{seed, mix}.run();

@@ -36,14 +36,24 @@ struct CampaignTally {
   std::uint64_t stuck = 0;  ///< seeds whose cluster takes no restore at the end
   std::uint64_t stops = 0;  ///< orderly ones that came to their end
   std::uint64_t stops_by_errors = 0;
-  std::uint64_t not_taken = 0;  ///< requests whose connection a stop closed without a reply
+  std::uint64_t not_taken = 0;        ///< requests whose connection a stop closed without a reply
+  std::uint64_t random_commands = 0;  ///< answered without an error
+  std::uint64_t digests_compared = 0;
+  std::uint64_t jobs_pushed = 0;  ///< acknowledged
+  /// Workers got them from BLMOVE, XREADGROUP, BLPOP and BZPOPMIN.
+  std::array<std::uint64_t, 4> jobs_taken_by = {};
+  std::uint64_t jobs_kept = 0;           ///< moved or pending, but the reply was lost
+  std::uint64_t jobs_popped_unseen = 0;  ///< lost with the reply to a pop
+  std::uint64_t messages_published = 0;
+  std::uint64_t messages_received = 0;
+  std::uint64_t subscriptions = 0;
 
   void add(const CampaignTally& other);
 };
 
 /// Faults beside those of every seed.
 struct CampaignMix {
-  bool restores = false;  ///< see CampaignRestores; no key expires then
+  bool restores = false;  ///< see CampaignRestores; without expiring keys, jobs and messages
   bool machines = false;  ///< see CampaignMachines
 };
 
@@ -59,8 +69,8 @@ struct CampaignReport {
 /// keys through any server. The history of every key must be linearizable
 /// (proa/testing/check/linearizability.hpp), and a write that was not executed according to its
 /// reply must never be read. Some keys expire, see ExpiringKeyModel. In half of the seeds the wall
-/// clocks of the servers are up to 3 s ahead or behind, and step by up to 6 s. At the end the
-/// snapshots of all servers must be equal.
+/// clocks of the servers are up to 3 s ahead or behind, and step by up to 6 s. Beside these clients
+/// run CampaignCommands, CampaignJobs and CampaignMessages. CampaignDigests compares the servers.
 ///
 /// In half of the seeds a minority has longer timeouts, so it can keep its leader while the others
 /// elect a new one. Some clients give up after 0.3 s, so that requests go on during a fault. A

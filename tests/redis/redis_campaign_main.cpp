@@ -53,6 +53,15 @@ void print(const proa::redis::CampaignTally& tally) {
       number(tally.vote_changes), number(tally.snapshots_taken), number(tally.snapshots_restored),
       number(tally.deadlines), number(tally.expired), number(tally.clock_steps),
       number(tally.watched));
+  std::printf(
+      "%llu random commands, %llu digests compared; %llu jobs pushed, taken by BLMOVE %llu, "
+      "XREADGROUP %llu, BLPOP %llu, BZPOPMIN %llu; after a lost reply %llu kept, %llu popped; %llu "
+      "messages, %llu received in %llu subscriptions\n",
+      number(tally.random_commands), number(tally.digests_compared), number(tally.jobs_pushed),
+      number(tally.jobs_taken_by[0]), number(tally.jobs_taken_by[1]),
+      number(tally.jobs_taken_by[2]), number(tally.jobs_taken_by[3]), number(tally.jobs_kept),
+      number(tally.jobs_popped_unseen), number(tally.messages_published),
+      number(tally.messages_received), number(tally.subscriptions));
   if (mix.machines) {
     std::printf("%llu orderly stops, %llu errors of a disk stopped Raft; %llu requests not taken\n",
                 number(tally.stops), number(tally.stops_by_errors), number(tally.not_taken));
@@ -66,10 +75,15 @@ void print(const proa::redis::CampaignTally& tally) {
 bool is_too_quiet(const proa::redis::CampaignTally& tally) {
   std::uint64_t special =
       mix.restores ? std::min(tally.restores, tally.restores_interrupted) : tally.expired;
+  if (!mix.restores) {
+    special = std::min({special, tally.digests_compared, std::ranges::min(tally.jobs_taken_by),
+                        tally.jobs_kept, tally.messages_received});
+  }
   if (mix.machines)
     special = std::min({special, tally.stops, tally.stops_by_errors, tally.not_taken});
-  return tally.seeds >= 40 && std::min({tally.refused, tally.unknown_told, tally.watched, special,
-                                        tally.snapshots_restored, tally.vote_changes}) == 0;
+  return tally.seeds >= 40 &&
+         std::min({tally.refused, tally.unknown_told, tally.watched, special,
+                   tally.snapshots_restored, tally.vote_changes, tally.random_commands}) == 0;
 }
 
 void keep(const std::vector<proa::testing::Operation>& history, const std::string& path) {

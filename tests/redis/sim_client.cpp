@@ -21,6 +21,7 @@ SimClient::~SimClient() {
 void SimClient::disconnect() {
   dialing_.reset();
   stream_.reset();
+  listener_ = {};
   received_.clear();
   unsent_.clear();
   later_.clear();
@@ -84,20 +85,22 @@ void SimClient::on_readable() {
   }
   received_ += text_of(ByteView{buffer}.first(*got));
   await_bytes();
-  while (busy()) {
+  while (busy() || listener_) {
     auto reply = resp::parse_reply(received_);
     PROA_ASSERT(reply.has_value());
     if (!reply->has_value()) return;
     received_.erase(0, (*reply)->bytes);
-    finish(std::move((*reply)->reply));
+    busy() ? finish(std::move((*reply)->reply)) : listener_(std::move((*reply)->reply));
   }
 }
 
 /// Without a reply, no other request of the pipeline gets one.
 void SimClient::finish(std::optional<resp::ClientReply> reply) {
   if (!reply) {
+    const Done listener = std::exchange(listener_, {});
     disconnect();
     server_ = {};
+    if (listener) listener(std::nullopt);
   }
   for (std::size_t left = reply ? 1 : unanswered_; left > 0; --left) {
     if (--unanswered_ > 0) {

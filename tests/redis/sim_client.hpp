@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "proa/testing/sim/sim_runtime.hpp"
@@ -39,6 +40,10 @@ class SimClient {
   bool busy() const { return static_cast<bool>(done_); }
   bool is_connected() const { return stream_ != nullptr; }
   void disconnect();
+  void give_up() { finish(std::nullopt); }  ///< as if the connection had ended
+  /// Until this connection ends, `listener` gets what arrives without a request, and at last
+  /// std::nullopt. disconnect() removes it.
+  void listen(Done listener) { listener_ = std::move(listener); }
 
  private:
   void on_connected(Result<std::unique_ptr<Stream>> stream);
@@ -60,6 +65,7 @@ class SimClient {
   std::string received_ = {};
   TimerId timer_ = {};
   Done done_ = {};
+  Done listener_ = {};
   std::size_t unanswered_ = 0;
 };
 
