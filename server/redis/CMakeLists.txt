@@ -13,7 +13,8 @@ proa_library(server_redis
           tracking_commands.cpp transaction.cpp
           counted_replies.cpp event_watch.cpp pushes.cpp subscriptions.cpp tracked_keys.cpp
           tracking.cpp
-  TESTS   access_test.cpp client_batch_test.cpp client_commands_test.cpp client_connection_test.cpp client_deadline_test.cpp
+  TESTS   access_test.cpp blocked_clients_test.cpp operator_commands_test.cpp
+          client_batch_test.cpp client_commands_test.cpp client_connection_test.cpp client_deadline_test.cpp
           client_failures_test.cpp client_observer_test.cpp
           client_pipeline_test.cpp flush_queue_test.cpp long_work_test.cpp
           redis_server_test.cpp reply_test.cpp request_parser_test.cpp

@@ -150,7 +150,7 @@ TEST_F(ServerCommands, TimeReturnsSecondsAndMicroseconds) {
               MatchesRegex("\\*2\r\n\\$[0-9]+\r\n[0-9]+\r\n\\$[0-9]\r\n[0-9]+\r\n"));
 }
 
-TEST_F(ServerCommands, SlowCommandsAndEventsAreNotRecorded) {
+TEST_F(ServerCommands, TheSlowLogBeginsEmptyAndEventsAreNotRecorded) {
   start();
   Client& client = connect();
   EXPECT_EQ(ask(client, "SLOWLOG GET\r\nSLOWLOG LEN\r\nSLOWLOG RESET\r\n"), "*0\r\n:0\r\n+OK\r\n");
