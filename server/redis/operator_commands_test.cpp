@@ -87,12 +87,9 @@ TEST_F(OperatorCommands, AMonitorThatDoesNotReadIsDisconnected) {
   Client& client = connect();
   ask(monitor, "MONITOR\r\n");
   monitor.reads = false;
-  constexpr std::size_t kBytes = std::size_t{1} << 20;  // each takes four in a line
-  for (std::size_t shown = 0; shown < kUnsentPushBytesMax + 8 * kBytes; shown += 4 * kBytes) {
-    client.to_send = "*2\r\n$4\r\nTYPE\r\n$1048576\r\n" + std::string(kBytes, '\0') + "\r\n";
-    while (ask(client, "").empty()) {
-    }
-  }
+  ask(client, "SETRANGE k " + std::to_string(kUnsentPushBytesMax + (4U << 20)) + " x\r\n");
+  ask(monitor, "GET k\r\n");
+  ask(client, "PING\r\n");
   EXPECT_THAT(ask(client, "INFO clients\r\n"), HasSubstr("connected_clients:1\r"));
 }
 
