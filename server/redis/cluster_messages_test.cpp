@@ -58,6 +58,7 @@ class ClusterMessages : public ::testing::Test {
   testing::SimClusterOptions options() {
     testing::SimClusterOptions options{.seed = 1, .on_disk = false, .wire = testing::Wire::bytes};
     forward_writes(options.config);
+    options.config.level = 1;  // of the first configuration
     options.adjust_config = [this](std::size_t, Config& config) { config.level = level; };
     options.make_fsm = [](std::size_t) { return std::make_shared<kv::Store>(); };
     options.make_service = [this](const testing::ProcessParts& parts) -> std::shared_ptr<void> {
