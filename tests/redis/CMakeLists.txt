@@ -14,12 +14,12 @@ set(python ${PROJECT_SOURCE_DIR}/tools/python_tool -r ${CMAKE_CURRENT_SOURCE_DIR
 add_test(NAME redis.real_clients
          COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/real_clients_test.py ${PROJECT_BINARY_DIR}/bin)
 set_tests_properties(redis.real_clients PROPERTIES TIMEOUT 300)
-foreach(suite Sites LeaderDies)
+foreach(suite Sites LeaderDies Jobs)
   add_test(NAME redis.programs.${suite}
            COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${PROJECT_BINARY_DIR} ${suite})
 endforeach()
 # They share the folder into which they install libraries.
-set_tests_properties(redis.programs.Sites redis.programs.LeaderDies
+set_tests_properties(redis.programs.Sites redis.programs.LeaderDies redis.programs.Jobs
                      PROPERTIES TIMEOUT 900 RESOURCE_LOCK redis_programs)
 add_test(NAME redis.server_replies
          COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/server_replies_test.py ${PROJECT_BINARY_DIR}/bin)

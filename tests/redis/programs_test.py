@@ -7,12 +7,18 @@ Their libraries come from the registries of their languages, into BUILD/redis-pr
 skipped if its runtime is missing or its registry does not answer.
 """
 
+import contextlib
 import hashlib
 import json
+import os
 import pathlib
+import queue
 import shutil
+import signal
 import subprocess
 import sys
+import threading
+import time
 import unittest
 
 from redis_cluster import WAIT_S, Cluster
@@ -21,6 +27,7 @@ BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else "build/dev").reso
 SOURCES = pathlib.Path(__file__).parent / "programs"
 INSTALL_S = 240  # limit for fetching the libraries of one language
 WRITES = 800
+JOBS = 60
 
 
 def installed(language, needed, install):
@@ -54,11 +61,11 @@ def runtime(program):
     return found
 
 
-def python_command(script):
+def python_command(script, needed="requirements.txt"):
     def install(folder):
         run(folder, sys.executable, "-m", "venv", "venv")
-        run(folder, "venv/bin/pip", "install", "--quiet", "--requirement", "requirements.txt")
-    return [installed("python", "requirements.txt", install) / "venv/bin/python", SOURCES / script]
+        run(folder, "venv/bin/pip", "install", "--quiet", "--requirement", needed)
+    return [installed("python", needed, install) / "venv/bin/python", SOURCES / script]
 
 
 def node_command(script):
@@ -154,6 +161,106 @@ class LeaderDies(unittest.TestCase):
 
     def test_jedis(self):
         self.check("jedis", java_command("Failover.java"))
+
+    def test_socket_io_reaches_the_users_of_all_servers(self):
+        command = node_command("socket_io.mjs")
+        cluster = Cluster(BUILD / "bin")
+        self.addCleanup(cluster.stop)
+        leader = cluster.leader()
+        ports = [str(cluster.client_ports[(leader + step) % 3]) for step in (1, 2, 0)]
+        program = subprocess.Popen([*command, *ports], stdout=subprocess.PIPE, text=True)
+        self.addCleanup(program.kill)
+        self.assertEqual(program.stdout.readline(), "writing\n")
+        cluster.kill(leader)
+        print(program.communicate(timeout=WAIT_S)[0])
+        self.assertEqual(program.returncode, 0)
+
+
+class Jobs(unittest.TestCase):
+    """A producer uses one follower, workers use the other one and the leader, and the leader is killed.
+
+    `PROGRAM produce PORT` adds a job for each number of its input, and prints "acknowledged" or "failed"
+    with the number. `PROGRAM work PORT` prints "done" with the number. `PROGRAM held PORT` prints the
+    numbers of the jobs that a worker has taken and not finished.
+    """
+
+    def setUp(self):
+        self.lines = queue.Queue()
+        self.numbers = {"acknowledged": set(), "failed": set(), "done": set()}
+        self.output = []
+
+    def start(self, role, server):
+        program = subprocess.Popen(
+            [*self.command, role, str(self.cluster.client_ports[server])], text=True, process_group=0,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+        def read():
+            with program.stdout:
+                for line in program.stdout:
+                    self.lines.put(line)
+
+        def end():
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(program.pid, signal.SIGKILL)  # RQ forks for each job
+            program.wait()
+            program.stdin.close()
+
+        threading.Thread(target=read, daemon=True).start()
+        self.addCleanup(end)
+        return program
+
+    def follow_until(self, holds, when_silent=lambda: None):
+        until = time.monotonic() + WAIT_S
+        while not holds():
+            self.assertLess(time.monotonic(), until, f"{self.numbers}\n{''.join(self.output[-60:])}")
+            try:
+                self.output.append(self.lines.get(timeout=0.5))
+            except queue.Empty:
+                when_silent()
+                continue
+            match self.output[-1].split():
+                case [word, number, *_] if word in self.numbers:
+                    self.numbers[word].add(int(number))
+
+    def check(self, command, held_max):
+        """A worker that ends may hold `held_max` jobs, which its library returns only after minutes."""
+        self.command, self.cluster = command, Cluster(BUILD / "bin")
+        self.addCleanup(self.cluster.stop)
+        leader = self.cluster.leader()
+        first, second = (leader + 1) % 3, (leader + 2) % 3
+        producer = self.start("produce", first)
+        workers = [self.start("work", leader), self.start("work", second)]
+        acknowledged, failed, done = self.numbers.values()
+        held = set()
+
+        def supervise():
+            if workers[-1].poll() is not None:  # RQ and arq end at any error reply
+                workers.append(self.start("work", second))
+            elif held_max > 0 and len(acknowledged | failed) == JOBS:
+                shown = subprocess.run([*command, "held", str(self.cluster.client_ports[first])],
+                                       stdout=subprocess.PIPE, timeout=WAIT_S, check=True)
+                held.clear()
+                held.update(map(int, shown.stdout.split()))
+
+        print(*range(JOBS // 2), sep="\n", file=producer.stdin, flush=True)
+        self.follow_until(lambda: len(done) >= JOBS // 4)
+        print(*range(JOBS // 2, JOBS), sep="\n", file=producer.stdin, flush=True)
+        self.follow_until(lambda: JOBS // 2 in acknowledged)
+        self.cluster.kill(leader)
+        self.follow_until(lambda: len(acknowledged | failed) == JOBS and acknowledged <= done | held,
+                          supervise)
+        print(f"failed {failed}, held {acknowledged - done}, {len(workers) - 2} workers started again")
+        self.assertLessEqual(len(failed), 3)  # an election may outlast the wait of a command
+        self.assertLessEqual(len(acknowledged - done), held_max * (len(workers) - 1))
+
+    def test_rq(self):
+        self.check(python_command("rq_jobs.py"), held_max=1)
+
+    def test_arq(self):
+        self.check(python_command("arq_jobs.py", "requirements-arq.txt"), held_max=10)
+
+    def test_a_consumer_group(self):
+        self.check(python_command("stream_jobs.py"), held_max=0)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@
 Needs the module redis (requirements.txt), redis-cli and redis-benchmark.
 """
 
+import concurrent.futures
 import os
 import pathlib
 import socket
@@ -15,7 +16,7 @@ import time
 import unittest
 
 import redis
-from redis_cluster import WAIT_S, Cluster
+from redis_cluster import PEERS, WAIT_S, Cluster
 
 BIN = pathlib.Path(sys.argv.pop(1)) if len(sys.argv) > 1 else pathlib.Path("build/dev/bin")
 
@@ -60,7 +61,16 @@ class RealClients(unittest.TestCase):
             self.assertNotIn("rror", done.stdout + done.stderr)
             self.assertEqual(done.stdout.count("requests per second"), 6, done.stdout)
 
-    def test_redis_py_runs_every_command(self):
+    @unittest.skipUnless((PEERS / "redis-benchmark").exists(), "tools/setup has not installed Redis 8.8")
+    def test_redis_benchmark_runs_all_its_tests(self):
+        done = subprocess.run(
+            [PEERS / "redis-benchmark", "-p", str(self.cluster.client_ports[self.follow]), "-n", "500",
+             "--csv"], capture_output=True, text=True, timeout=WAIT_S, check=False)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        tests = {line.split('"')[1].split()[0] for line in done.stdout.splitlines()}
+        self.assertLessEqual({"SET", "LPOP", "SPOP", "HSET", "ZPOPMIN", "LRANGE_600", "MSET", "XADD"}, tests)
+
+    def test_redis_py_runs_commands_on_strings_and_the_server(self):
         for server in (self.lead, self.follow):
             client = self.cluster.client(server, client_name="test")
             client.delete("n", "s", "t")
@@ -82,7 +92,7 @@ class RealClients(unittest.TestCase):
             client.set("s", "x", ex=1000)
             self.assertGreater(client.execute_command("EXPIRETIME", "s"), 0)
             with self.assertRaisesRegex(redis.ResponseError, "unknown command"):
-                client.lpush("list", "x")
+                client.execute_command("NOSUCH", "x")
 
     def test_redis_py_pipelines_are_answered_in_order(self):
         pipeline = self.cluster.client(self.follow).pipeline(transaction=False)
@@ -158,6 +168,22 @@ class LeaderCrash(unittest.TestCase):
             for number in range(200):
                 word = "without" if number < 100 else "before"
                 self.assertEqual(client.get(f"key{number}"), f"{word}{number}".encode())
+
+    def test_a_blocked_client_gets_a_push_from_another_server_before_and_after(self):
+        gone = self.cluster.leader()
+        waits, pushes = (gone + 1) % 3, (gone + 2) % 3
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor())
+        popped = {key: pool.submit(self.cluster.client(waits).blpop, key) for key in ("before", "after")}
+        until = time.monotonic() + WAIT_S
+        while self.cluster.client(waits).info("clients")["blocked_clients"] < 2:
+            self.assertLess(time.monotonic(), until, "the clients do not wait")
+        self.cluster.client(pushes).rpush("before", 1)
+        self.assertEqual(popped["before"].result(WAIT_S), (b"before", b"1"))
+        self.cluster.kill(gone)
+        self.write(pushes, "leader", "elected")
+        self.cluster.client(pushes).rpush("after", 2)
+        self.assertEqual(popped["after"].result(WAIT_S), (b"after", b"2"))
+        self.assertEqual(self.cluster.client(pushes).exists("before", "after"), 0)
 
 
 if __name__ == "__main__":

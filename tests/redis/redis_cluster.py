@@ -1,5 +1,6 @@
 """Three servers of the replicated store as processes on loopback, for tests with real clients."""
 
+import os
 import pathlib
 import shutil
 import signal
@@ -14,6 +15,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from ports import free_ports  # noqa: E402
 
 WAIT_S = 60  # limit for each wait
+# Redis 8.8 and its tools, if tools/setup has installed them.
+PEERS = pathlib.Path(os.environ.get("XDG_CACHE_HOME", "~/.cache")).expanduser() / "proa/peers/bin"
 
 
 class Cluster:
