@@ -5,9 +5,11 @@
 """
 
 import contextlib
+import json
 import lzma
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -185,6 +187,36 @@ class StoredData(unittest.TestCase):
                               capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return server
+
+    def start_level_2(self, with_snapshot):
+        directory = directory_for(self)
+        with tarfile.open(HERE / "level-2" / "one-server.tar.xz") as archive:
+            archive.extractall(directory)
+        if not with_snapshot:
+            shutil.rmtree(directory / "n1" / "snapshots")
+        cluster = Cluster(PROGRAM, directory, size=1)
+        self.addCleanup(cluster.close)
+        cluster.members[0] = cluster.members[0]._replace(peers=27451)
+        cluster.start_all()
+        cluster.wait_leader()
+        return cluster
+
+    def test_level_2_has_its_digest_from_the_snapshot_and_from_the_log_alone(self):
+        for with_snapshot in (True, False):
+            cluster = self.start_level_2(with_snapshot)
+            server = cluster.running["n1"]
+            shown, = json.loads(cluster.change("verify", "--json").stdout)["servers"]
+            cluster.stop("n1")
+            self.assertEqual(shown["digest"], (HERE / "level-2" / "digest.txt").read_text().strip())
+            self.assertEqual("restored a snapshot" in server.output(), with_snapshot)
+
+    def test_the_log_of_level_2_has_every_write_command(self):
+        client = self.start_level_2(with_snapshot=True).client("n1")
+        lines = (HERE / "level-2" / "commands.txt").read_text().lower().splitlines()
+        stored = {"|".join(line.split()[:words]) for line in lines for words in (1, 2)}
+        writes = set(client("COMMAND", "LIST", "FILTERBY", "ACLCAT", "write"))
+        self.assertGreater(len(writes), 100)
+        self.assertEqual(writes - stored, set())
 
     def test_logs_with_every_kind_of_batch_open_whole(self):
         directory = directory_for(self)

@@ -5,7 +5,8 @@
 
 After each step every server leads once, and takes writes and a read through each server. While old and new
 servers run together, a new server gets a snapshot from an old leader, and an old server gets one from a new
-leader. At the end every acknowledged write must be on every server.
+leader. A hash is refused until the last server is upgraded and the level has risen. At the end every
+acknowledged write must be on every server.
 """
 
 import contextlib
@@ -71,6 +72,7 @@ class Upgrade:
         self.old, self.new = old, new
         self.cluster = Cluster(old, directory, flags=["--snapshot-entries", "1000", "--trailing", "50"])
         self.pipelined: dict[str, str] = {}
+        self.upgraded: list[str] = []
 
     def run(self) -> None:
         cluster = self.cluster
@@ -80,6 +82,7 @@ class Upgrade:
         self.replace("n1")
         self.lead_in_turn()
         writer.wait_for_more()
+        self.check_that_a_hash_is_refused()
         self.add(self.new, from_leader="n3")
         self.remove_added()
         self.lead("n2")
@@ -89,7 +92,9 @@ class Upgrade:
         writer.wait_for_more()
         self.add(self.old, from_leader="n1")
         self.replace("n3")
+        self.check_that_a_hash_is_refused()
         self.replace(ADDED)
+        self.check_that_a_hash_is_stored()
         self.lead_in_turn()
         writer.wait_for_more()
         written = writer.end()
@@ -103,6 +108,7 @@ class Upgrade:
 
     def run_new(self, name: str) -> None:
         self.start(name, self.new)
+        self.upgraded.append(name)
         self.wait_until_healthy()
         print(f"{name} runs the new program", flush=True)
 
@@ -164,6 +170,27 @@ class Upgrade:
         expect(removed.returncode == OK, removed.stderr)
         self.cluster.kill(ADDED)
         shutil.rmtree(self.cluster.members.pop().data)
+
+    def check_that_a_hash_is_refused(self) -> None:
+        for name in self.upgraded:
+            client = self.cluster.client(name)
+            write_and_read(client, "string", name)
+            try:
+                reply = str(client("HSET", "hash", name, "early"))
+            except RedisError as error:
+                reply = str(error)
+            expect("needs level 2" in reply and "upgrade all servers" in reply, f"{name}: {reply}")
+        expect(self.status()["cluster"]["level"] == 1, "the cluster is at level 1")
+
+    def check_that_a_hash_is_stored(self) -> None:
+        wait_until(lambda: self.status().get("cluster", {}).get("level") == 2, "the level is 2")
+        clients = {name: self.cluster.client(name) for name in self.upgraded}
+        for name, client in clients.items():
+            write_and_read(client, "string", name)  # its server has then applied the new level
+            expect(client("HSET", "hash", name, "late") == 1, f"{name} adds a field")
+        for name, client in clients.items():
+            expect(client("HVALS", "hash") == ["late"] * len(clients), f"{name} has the hash")
+        print("the cluster is at level 2 and stores a hash", flush=True)
 
     def check(self, written: dict[str, str]) -> None:
         for member in self.cluster.members:
