@@ -41,7 +41,7 @@ class UnreadableBackup(ProgramTest):
         cluster.wait_leader()
         self.assertEqual(cluster.client("n1")("SET", "k", "v"), "OK")
         file = self.directory / "backup"
-        for state, reason in ((b"proa kv\n\x03" + bytes(19), "has version 3"),
+        for state, reason in ((b"proa kv\n\x04" + bytes(19), "has version 4"),
                               (b"proa kv\n\x01" + bytes(19), "does not match its checksum"),
                               (b"the state of another program", "not a snapshot"),
                               (b"", "too early")):

@@ -46,7 +46,7 @@ class NewerCommand(unittest.TestCase):
         server = cluster.running["n1"]
         self.assertEqual(server.wait_exit(), 1, server.output())
         cluster.kill("n1")
-        for text in ("error: ", "version 127 of its encoding", "install that version here too"):
+        for text in ("error: ", "newer version of Proa, with version 127", "upgrade this server"):
             self.assertIn(text, server.output())
 
 

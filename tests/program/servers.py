@@ -177,7 +177,7 @@ class Client:
                 raise ConnectionError("the server closed the connection")
             return body[:-2].decode()
         if kind == b"*":
-            return [self.reply() for _ in range(int(rest))]
+            return None if rest == b"-1" else [self.reply() for _ in range(int(rest))]
         raise AssertionError(f"not a RESP2 reply: {line!r}")
 
 
