@@ -4,6 +4,8 @@
 #include <array>
 #include <bit>
 #include <cstring>
+#include <functional>
+#include <vector>
 
 #include "kv/integer.hpp"
 
@@ -126,9 +128,14 @@ std::optional<std::uint64_t> find_bit(std::string_view text, BitRange range, boo
 
 void combine_bits(BitOperation operation, std::span<const std::string_view> sources,
                   std::span<char> result) {
+  // Sources that have ended all add zeros, so one of them stands for the others.
+  std::vector<std::string_view> longest_first{sources.begin() + 1, sources.end()};
+  std::ranges::sort(longest_first, std::greater{}, std::ranges::size);
   for (std::size_t at = 0; at < result.size(); at += sizeof(BitmapBlock)) {
+    while (longest_first.size() > 1 && longest_first[longest_first.size() - 2].size() <= at)
+      longest_first.pop_back();
     std::array<OtherBitmaps, BitmapBlock{}.size()> others = {};
-    for (const std::string_view source : sources.subspan(1)) {
+    for (const std::string_view source : longest_first) {
       const BitmapBlock block = bitmap_block_at(source, at);
       for (std::size_t i = 0; i < block.size(); ++i)
         others[i].add(block[i]);

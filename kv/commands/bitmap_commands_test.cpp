@@ -79,6 +79,19 @@ TEST(BitmapCommands, CombineStrings) {
       });
 }
 
+TEST(BitmapCommands, CombineALongStringWithManyShortOnesQuickly) {
+  TestStore store;
+  store("setbit long 8000000 1");
+  store("setbit long 4100 1");
+  store("setbit short 4100 1");
+  EXPECT_EQ(store("bitop and result long long short"), "1000001");
+  EXPECT_EQ(store("bitcount result"), "1");
+  Words words = words_of("bitop one result absent short long");
+  words.resize(50'000, "absent");
+  EXPECT_EQ(store(words), "1000001");
+  EXPECT_EQ(store("bitpos result 1"), "8000000");
+}
+
 TEST(BitmapCommands, WrapSaturateOrRefuseFields) {
   TestStore store;
   expect_bitmap_replies(

@@ -1,21 +1,16 @@
 #include "kv/commands/collection_scan.hpp"
+#include "kv/commands/numbers.hpp"
 
 #include <algorithm>
-#include <charconv>
+
 #include <string>
 
 namespace proa::kv {
 
 std::optional<std::uint64_t> parse_scan_cursor(const Call& call, std::size_t at) {
-  // Redis reads a cursor with strtoull, which accepts white space and a plus sign.
-  std::string_view text = call.args[at];
-  text.remove_prefix(std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
-  if (text.starts_with('+')) text.remove_prefix(1);
-  std::uint64_t cursor = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), cursor);
-  if (error == std::errc{} && end == text.data() + text.size()) return cursor;
-  call.reply.error("ERR invalid cursor");
-  return std::nullopt;
+  const std::optional<std::uint64_t> cursor = parse_unsigned(call.args[at]);
+  if (!cursor) call.reply.error("ERR invalid cursor");
+  return cursor;
 }
 
 std::optional<ScanRequest> parse_scan_options(const Call& call, std::size_t at,

@@ -48,6 +48,14 @@ bool remove_deadline(const Call& call, const Record& record) {
   return true;
 }
 
+bool DeadlineConditions::take(const Call& call, std::size_t at) {
+  if (call.is(at, "NX")) return missing = true;
+  if (call.is(at, "XX")) return present = true;
+  if (call.is(at, "GT")) return later = true;
+  if (call.is(at, "LT")) return earlier = true;
+  return false;
+}
+
 bool DeadlineOption::take(const Call& call, std::size_t& at) {
   if (call.is(at, word_)) {
     has_word_ = true;

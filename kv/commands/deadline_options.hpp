@@ -33,6 +33,20 @@ std::optional<UnixTime> positive_deadline(const Call& call, std::size_t at, Time
 void expire_at(const Call& call, UnixTime deadline);  ///< one that has passed deletes the key
 bool remove_deadline(const Call& call, const Record& record);  ///< false: it has none
 
+/// NX, XX, GT and LT. A key or field without a deadline counts as one that expires last.
+struct DeadlineConditions {
+  bool missing = false;
+  bool present = false;
+  bool later = false;
+  bool earlier = false;
+
+  bool take(const Call& call, std::size_t at);  ///< false: the argument is none of them
+  bool allow(UnixTime next, UnixTime old) const {
+    if (old == UnixTime{}) return !present && !later;
+    return !missing && (!later || next > old) && (!earlier || next < old);
+  }
+};
+
 /// One of EX, PX, EXAT, PXAT and a word like KEEPTTL. Each may be repeated, but not mixed.
 class DeadlineOption {
  public:

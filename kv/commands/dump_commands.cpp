@@ -55,7 +55,7 @@ std::optional<RestoreOptions> parse_restore_options(const Call& call) {
   return options;
 }
 
-std::uint64_t restored_string_bytes(Args args) {
+std::uint64_t restored_bytes(Args args) {
   return args.size() > 3 ? expanded_bytes_of_dump(args[3]) : 0;
 }
 
@@ -106,7 +106,7 @@ constexpr auto kDumpCommands = std::to_array<Command>({
      .syntax = "key:key ttl:integer serialized-value replace=REPLACE? absttl=ABSTTL? "
                "seconds:integer=IDLETIME? frequency:integer=FREQ?",
      .summary = "Sets a key to a value that DUMP has returned.",
-     .extends_to = restored_string_bytes,
+     .extends_to = restored_bytes,
      .run = restore_key},
 });
 

@@ -8,45 +8,24 @@
 namespace proa::kv {
 namespace {
 
-/// A key without a deadline counts as one that expires last.
-struct ExpireConditions {
-  bool missing = false;
-  bool present = false;
-  bool later = false;
-  bool earlier = false;
-
-  /// Returns the error, or an empty text.
-  std::string take(const Call& call) {
-    constexpr std::size_t kShownBytesMax = 128;
-    for (std::size_t at = 3; at < call.args.size(); ++at) {
-      if (call.is(at, "NX")) {
-        missing = true;
-      } else if (call.is(at, "XX")) {
-        present = true;
-      } else if (call.is(at, "GT")) {
-        later = true;
-      } else if (call.is(at, "LT")) {
-        earlier = true;
-      } else {
-        return "ERR Unsupported option " + std::string{call.args[at].substr(0, kShownBytesMax)};
-      }
-    }
-    if (missing && (present || later || earlier))
-      return "ERR NX and XX, GT or LT options at the same time are not compatible";
-    if (later && earlier) return "ERR GT and LT options at the same time are not compatible";
-    return {};
+/// Returns the error, or an empty text.
+std::string take_expire_conditions(const Call& call, DeadlineConditions& given) {
+  constexpr std::size_t kShownBytesMax = 128;
+  for (std::size_t at = 3; at < call.args.size(); ++at) {
+    if (!given.take(call, at))
+      return "ERR Unsupported option " + std::string{call.args[at].substr(0, kShownBytesMax)};
   }
-
-  bool allow(UnixTime next, UnixTime old) const {
-    if (old == UnixTime{}) return !present && !later;
-    return !missing && (!later || next > old) && (!earlier || next < old);
-  }
-};
+  if (given.missing && (given.present || given.later || given.earlier))
+    return "ERR NX and XX, GT or LT options at the same time are not compatible";
+  if (given.later && given.earlier)
+    return "ERR GT and LT options at the same time are not compatible";
+  return {};
+}
 
 template <TimeForm kForm>
 void expire_key(Call& call) {
-  ExpireConditions conditions;
-  if (const std::string error = conditions.take(call); !error.empty())
+  DeadlineConditions conditions;
+  if (const std::string error = take_expire_conditions(call, conditions); !error.empty())
     return call.reply.error(error);
   const auto time = call.integer(2);
   if (!time) return;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "kv/commands/computed.hpp"
 #include "kv/commands/families.hpp"
 #include "kv/commands/geo_grid.hpp"
 #include "kv/commands/sorted_set_support.hpp"
@@ -127,7 +128,7 @@ class GeoSearch {
     while (at_ < call_.args.size()) {
       if (!read_option()) return;
     }
-    if (!check_options()) return;
+    if (!check_options() || (!destination_ && !call_.reply.is_wanted())) return;
     const std::vector<geo::Found> found = find();
     destination_ ? store(found) : reply(found);
   }

@@ -96,10 +96,7 @@ std::nullopt_t refuse_unknown_field_option(const Call& call, std::size_t at) {
 /// Of HEXPIRE and its relatives.
 struct FieldExpiryOptions {
   Args fields = {};
-  bool nx = false;
-  bool xx = false;
-  bool gt = false;
-  bool lt = false;
+  DeadlineConditions conditions = {};
 
   static std::optional<Args> fields_at(const Call& call, std::size_t at) {
     if (at + 2 >= call.args.size())
@@ -108,17 +105,8 @@ struct FieldExpiryOptions {
   }
 
   std::optional<std::size_t> take(const Call& call, std::size_t at) {
-    const auto is = [&](std::string_view word, bool& given) {
-      given = given || call.is(at, word);
-      return call.is(at, word);
-    };
-    if (is("NX", nx) || is("XX", xx) || is("GT", gt) || is("LT", lt)) return at + 1;
+    if (conditions.take(call, at)) return at + 1;
     return refuse_unknown_field_option(call, at);
-  }
-
-  bool allows(const Hash::Field& field, UnixTime deadline) const {
-    if (!field.has_deadline()) return !xx && !gt;
-    return !nx && (!gt || deadline > field.deadline) && (!lt || deadline < field.deadline);
   }
 };
 
@@ -187,7 +175,7 @@ void change_field_deadlines(Call& call, Hash& hash, const FieldExpiryOptions& op
   for (const std::string_view name : options.fields) {
     const auto field = hash.find(name, call.keys.now());
     FieldReply result = field ? kFieldUnchanged : kNoSuchField;
-    if (field && options.allows(*field, deadline))
+    if (field && options.conditions.allow(deadline, field->deadline))
       result = change_field_deadline(call, hash, *field, deadline);
     has_changed = has_changed || result >= kFieldChanged;
     call.reply.integer(result);
@@ -203,7 +191,8 @@ void hexpire(Call& call) {
   if (!deadline) return;
   const auto options = parse_around_fields(call, 3, FieldExpiryOptions{});
   if (!options) return;
-  if (std::ranges::count(std::array{options->nx, options->xx, options->gt, options->lt}, true) > 1)
+  const auto [missing, present, later, earlier] = options->conditions;
+  if (std::ranges::count(std::array{missing, present, later, earlier}, true) > 1)
     return call.reply.error("ERR Multiple condition flags specified");
   change_field_deadlines(call, *hash, *options, *deadline);
 }

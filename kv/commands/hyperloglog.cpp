@@ -245,6 +245,7 @@ bool raise_dense(std::span<char> text, Mark mark) {
 }
 
 std::optional<bool> raise(std::string& text, Mark mark) {
+  if (text.size() > kHeaderBytes + 2 * kRegisters) return std::nullopt;  // more runs than registers
   RunPlace start;
   return raise_from(text, mark, start);
 }

@@ -6,23 +6,10 @@
 #include "kv/commands/call.hpp"
 #include "kv/commands/families.hpp"
 #include "kv/commands/list_pops.hpp"
+#include "kv/commands/numbers.hpp"
 
 namespace proa::kv {
 namespace {
-
-struct ListRange {
-  std::uint64_t first = 0;
-  std::uint64_t count = 0;
-};
-
-/// Negative indexes count from the end. Both belong to the range.
-ListRange list_range(const List& list, std::int64_t start, std::int64_t stop) {
-  const auto size = static_cast<std::int64_t>(list.size());
-  const std::int64_t first = start < 0 ? std::max<std::int64_t>(start + size, 0) : start;
-  const std::int64_t last = stop < 0 ? stop + size : std::min(stop, size - 1);
-  if (first > last) return {};
-  return {static_cast<std::uint64_t>(first), static_cast<std::uint64_t>(last - first + 1)};
-}
 
 std::optional<std::uint64_t> list_rank(const List& list, std::int64_t index) {
   const std::uint64_t rank = static_cast<std::uint64_t>(index) + (index < 0 ? list.size() : 0);
@@ -91,7 +78,7 @@ void lrange(Call& call) {
   const auto stop = start ? call.integer(3) : std::nullopt;
   const List* list = stop ? call.keys.read<List>(call.args[1]) : nullptr;
   if (list == nullptr) return;
-  const ListRange range = list_range(*list, *start, *stop);
+  const auto range = IndexRange::of(list->size(), *start, *stop);
   call.reply.array(range.count);
   List::Cursor element = list->at(range.first);
   for (std::uint64_t i = 0; i < range.count && call.reply.is_wanted(); ++i, element.next())
@@ -104,7 +91,7 @@ void ltrim(Call& call) {
   List* list = stop ? call.keys.write<List>(call.args[1]) : nullptr;
   if (list == nullptr) return;
   if (list->empty()) return call.reply.ok();
-  const ListRange kept = list_range(*list, *start, *stop);
+  const auto kept = IndexRange::of(list->size(), *start, *stop);
   const std::uint64_t end = kept.first + kept.count;
   list->erase(end, list->size() - end, call.keys.garbage());
   list->erase(0, kept.first, call.keys.garbage());

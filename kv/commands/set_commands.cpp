@@ -1,9 +1,11 @@
 #include <array>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "kv/commands/call.hpp"
 #include "kv/commands/collection_scan.hpp"
+#include "kv/commands/computed.hpp"
 #include "kv/commands/families.hpp"
 #include "kv/commands/picks.hpp"
 #include "kv/data/set_algebra.hpp"
@@ -115,28 +117,22 @@ void srandmember(Call& call) {
     call.reply.bulk(*set->at(picks.next()));
 }
 
-/// Nothing: a key has another type, and the reply is written.
+/// Those after the first come only once. Nothing: a key has another type, and the reply is written.
 std::optional<Sets> read_sets(Call& call, Args keys) {
   Sets sets;
   sets.reserve(keys.size());
+  std::set<std::string_view> others;
   for (const std::string_view key : keys) {
-    sets.push_back(call.keys.read<Set>(key));
-    if (sets.back() == nullptr) return std::nullopt;
+    const Set* const set = call.keys.read<Set>(key);
+    if (set == nullptr) return std::nullopt;
+    if (sets.empty() || others.insert(key).second) sets.push_back(set);
   }
   return sets;
 }
 
 void store_combined_set(Call& call, Set (*combine)(const Sets&)) {
   const auto sets = read_sets(call, call.args.subspan(2));
-  if (!sets) return;
-  Set result = combine(*sets);
-  call.reply.count(result.size());
-  if (!result.empty()) {
-    call.keys.put(call.args[1], Value{std::move(result)});
-    call.keys.changed(call.args[1], EventClass::set, call.command.name);
-  } else if (call.keys.erase(call.args[1])) {
-    call.keys.changed(call.args[1], EventClass::generic, "del");
-  }
+  if (sets) store_computed(call, call.args[1], combine(*sets), call.command.name);
 }
 
 void sinterstore(Call& call) { store_combined_set(call, intersection_of); }

@@ -8,12 +8,55 @@
 #include <utility>
 #include <vector>
 
+#include "kv/commands/computed.hpp"
 #include "kv/commands/families.hpp"
 #include "kv/commands/sorted_set_support.hpp"
 #include "kv/floating.hpp"
+#include "kv/limits.hpp"
 
 namespace proa::kv {
 namespace {
+
+/// Of what GET adds to a stored result. It is part of the level, as kv/limits.hpp is.
+constexpr std::uint64_t kSortGetBytesMax = std::uint64_t{256} << 20;
+constexpr std::uint64_t kSortGetBytesPerElement = 16;  ///< an empty one also needs time and memory
+
+/// After BY or GET: `#`, `before*after` or `before*after->field`.
+class SortPattern {
+ public:
+  explicit SortPattern(std::string_view text) : is_element_(text == "#") {
+    const std::size_t star = text.find('*');
+    if (star == std::string_view::npos) return;
+    names_key_ = true;
+    before_ = text.substr(0, star);
+    after_ = text.substr(star + 1);
+    const std::size_t arrow = after_.find("->");
+    if (arrow == std::string_view::npos || arrow + 2 == after_.size()) return;
+    field_ = after_.substr(arrow + 2);
+    after_ = after_.substr(0, arrow);
+  }
+
+  bool names_key() const { return names_key_; }
+  bool is_element() const { return is_element_; }
+
+  std::optional<std::string_view> value_for(Keyspace& keys, std::string_view element) const {
+    if (is_element_) return element;
+    if (!names_key_ || before_.size() + element.size() + after_.size() > kKeyBytesMax) return {};
+    const Record* record = keys.find(std::string{before_}.append(element).append(after_));
+    if (record == nullptr || record->type() != (field_.empty() ? Type::string : Type::hash))
+      return {};
+    if (field_.empty()) return record->text();
+    const auto field = record->as<Hash>()->find(field_, keys.now());
+    return field ? std::optional(field->value) : std::nullopt;
+  }
+
+ private:
+  bool is_element_;
+  bool names_key_ = false;
+  std::string_view before_ = {};
+  std::string_view after_ = {};
+  std::string_view field_ = {};
+};
 
 struct SortOptions {
   bool is_descending = false;
@@ -21,8 +64,8 @@ struct SortOptions {
   bool keeps_order = false;  ///< a pattern after BY had no star
   std::int64_t offset = 0;
   std::int64_t count = -1;  ///< negative: all
-  std::optional<std::string_view> by = {};
-  std::vector<std::string_view> gets = {};
+  std::optional<SortPattern> by = {};
+  std::vector<SortPattern> gets = {};
   std::optional<std::string_view> destination = {};
 };
 
@@ -46,10 +89,10 @@ std::size_t parse_sort_option(const Call& call, std::size_t at, SortOptions& opt
     return 3;
   }
   if (left >= 1 && call.is(at, "by")) {
-    options.by = call.args[at + 1];
-    options.keeps_order = options.keeps_order || !options.by->contains('*');
+    options.by.emplace(call.args[at + 1]);
+    options.keeps_order = options.keeps_order || !options.by->names_key();
   } else if (left >= 1 && call.is(at, "get")) {
-    options.gets.push_back(call.args[at + 1]);
+    options.gets.emplace_back(call.args[at + 1]);
   } else if (left >= 1 && call.is(at, "store") && call.command.has(kWrite)) {
     options.destination = call.args[at + 1];
   } else {
@@ -57,24 +100,6 @@ std::size_t parse_sort_option(const Call& call, std::size_t at, SortOptions& opt
     return 0;
   }
   return 2;
-}
-
-/// The value that a pattern of BY or GET names: `#`, `before*after` or `before*after->field`.
-std::optional<std::string_view> value_for_sort(Keyspace& keys, std::string_view pattern,
-                                               std::string_view element) {
-  if (pattern == "#") return element;
-  const std::size_t star = pattern.find('*');
-  if (star == std::string_view::npos) return std::nullopt;
-  const std::string_view rest = pattern.substr(star + 1);
-  const std::size_t arrow = rest.find("->");
-  const bool names_field = arrow != std::string_view::npos && arrow + 2 < rest.size();
-  std::string key(pattern.substr(0, star));
-  key.append(element).append(names_field ? rest.substr(0, arrow) : rest);
-  const Record* record = keys.find(key);
-  if (record == nullptr || record->type() != (names_field ? Type::hash : Type::string)) return {};
-  if (!names_field) return record->text();
-  const auto field = record->as<Hash>()->find(rest.substr(arrow + 2), keys.now());
-  return field ? std::optional(field->value) : std::nullopt;
 }
 
 struct SortItem {
@@ -96,14 +121,15 @@ std::vector<SortItem> items_to_sort(const Record& record, std::uint64_t first, s
     }
   };
   if (const auto* list = record.as<List>()) collect(*list, [](auto element) { return element; });
-  if (const auto* set = record.as<Set>()) collect(*set, [&](auto one) { return kept.keep(one); });
+  if (const auto* set = record.as<Set>())
+    collect(*set, [&](auto one) { return kept.keep(*set, one); });
   if (const auto* set = record.as<SortedSet>()) collect(*set, [](auto one) { return one.member; });
   return items;
 }
 
 /// False: a weight is no number.
 bool weigh_for_sort(Keyspace& keys, const SortOptions& options, SortItem& item) {
-  const auto weight = options.by ? value_for_sort(keys, *options.by, item.element) : item.element;
+  const auto weight = options.by ? options.by->value_for(keys, item.element) : item.element;
   item.bytes = options.by_bytes ? weight : item.element;
   if (options.by_bytes || !weight) return true;
   const std::optional<double> number = parse_double(*weight);
@@ -160,18 +186,41 @@ std::optional<std::vector<SortItem>> sorted_items(Call& call, const Record& reco
   return items;
 }
 
-void output_sorted(Call& call, const std::vector<SortItem>& items, const SortOptions& options) {
-  List stored;
-  if (!options.destination) call.reply.array(items.size() * options.gets.size());
+/// Repeated elements and patterns may multiply a value. Empty: the result can be stored.
+std::string_view error_in_sorted(Keyspace& keys, const std::vector<SortItem>& items,
+                                 const std::vector<SortPattern>& gets) {
+  constexpr std::string_view kTooLarge = "ERR the result of GET is too large to store";
+  if (gets.size() == 1 && gets.front().is_element()) return {};
+  std::uint64_t bytes = items.size() * gets.size() * kSortGetBytesPerElement;
   for (const SortItem& item : items) {
-    if (!options.destination && !call.reply.is_wanted()) return;
-    for (const std::string_view pattern : options.gets) {
-      const auto value = value_for_sort(call.keys, pattern, item.element);
-      options.destination ? stored.push_back(value.value_or("")) : call.reply.bulk_or_nil(value);
+    for (const SortPattern& pattern : gets) {
+      const std::size_t size = pattern.value_for(keys, item.element).value_or("").size();
+      bytes += size;
+      if (size > kValueBytesMax || bytes > kSortGetBytesMax) return kTooLarge;
     }
   }
-  if (options.destination)
-    store_computed(call, *options.destination, std::move(stored), "sortstore");
+  return {};
+}
+
+void store_sorted(Call& call, const std::vector<SortItem>& items, const SortOptions& options) {
+  const std::string_view error = error_in_sorted(call.keys, items, options.gets);
+  if (!error.empty()) return call.reply.error(error);
+  List stored;
+  for (const SortItem& item : items) {
+    for (const SortPattern& pattern : options.gets)
+      stored.push_back(pattern.value_for(call.keys, item.element).value_or(""));
+  }
+  store_computed(call, *options.destination, std::move(stored), "sortstore");
+}
+
+void output_sorted(Call& call, const std::vector<SortItem>& items, const SortOptions& options) {
+  if (options.destination) return store_sorted(call, items, options);
+  call.reply.array(items.size() * options.gets.size());
+  for (const SortItem& item : items) {
+    if (!call.reply.is_wanted()) return;
+    for (const SortPattern& pattern : options.gets)
+      call.reply.bulk_or_nil(pattern.value_for(call.keys, item.element));
+  }
 }
 
 void sort_elements(Call& call) {
@@ -181,6 +230,7 @@ void sort_elements(Call& call) {
     if (words == 0) return;
     at += words;
   }
+  if (!options.destination && !call.reply.is_wanted()) return;
   if (options.gets.empty()) options.gets.emplace_back("#");
   const Record* record = call.keys.find(call.args[1]);
   if (record == nullptr) return output_sorted(call, {}, options);

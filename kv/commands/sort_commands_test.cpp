@@ -28,6 +28,17 @@ TEST(SortCommands, OrderByNumbersOrBytes) {
              });
 }
 
+TEST(SortCommands, RefuseToStoreTooMuchOfOtherKeys) {
+  constexpr std::string_view kTooLarge = "-ERR the result of GET is too large to store";
+  TestStore store;
+  store("RPUSH l 1 1 1");
+  store("SETRANGE v1 33554431 x");
+  EXPECT_EQ(store("SORT l GET v* GET v* GET v* STORE l"), kTooLarge);
+  store("APPEND v1 x");  // longer than an element may be
+  EXPECT_EQ(store("SORT l LIMIT 0 1 GET v* STORE l"), kTooLarge);
+  EXPECT_EQ(store("LRANGE l 0 -1"), "['1' '1' '1']");
+}
+
 TEST(SortCommands, ReadOtherKeysByPatterns) {
   TestStore store;
   expect_recorded(

@@ -4,12 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <format>
+#include <limits>
 #include <optional>
 #include <span>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "kv/commands/computed.hpp"
 #include "kv/commands/families.hpp"
 #include "kv/commands/sorted_set_support.hpp"
 
@@ -41,7 +43,7 @@ struct ScoredInput {
       for (auto at = sorted->at(0); at && visit(*at);)
         at.next();
     } else if (plain != nullptr) {
-      for (auto at = plain->at(0); at && visit(SortedSet::Element{kept.keep(*at), 1});)
+      for (auto at = plain->at(0); at && visit(SortedSet::Element{kept.keep(*plain, *at), 1});)
         at.next();
     }
   }
@@ -68,7 +70,7 @@ class ScoredCombination {
     if (operation_ != ScoredOperation::difference) {
       std::ranges::stable_sort(inputs_, {}, &ScoredInput::size);
     }
-    ScoredMembers result = operation_ == ScoredOperation::union_of ? unite() : filter_first();
+    ScoredMembers result = combine();
     if (output_ == CombinedOutput::size) return call_.reply.count(result.size());
     std::ranges::sort(result, {}, [](const auto& one) { return std::tie(one.score, one.member); });
     output_ == CombinedOutput::stored ? store(result) : reply(result);
@@ -146,6 +148,11 @@ class ScoredCombination {
     return zero_for_nan(total + score);
   }
 
+  ScoredMembers combine() {
+    if (operation_ == ScoredOperation::union_of) return unite();
+    return operation_ == ScoredOperation::intersection ? intersect() : subtract();
+  }
+
   ScoredMembers unite() {
     ScoredMembers all;
     std::size_t merged = 0;
@@ -180,24 +187,50 @@ class ScoredCombination {
     return all.size();
   }
 
-  /// For an element of the first input. Nothing: it is not in the intersection or difference.
-  std::optional<double> filtered_score(const SortedSet::Element& element) const {
-    const bool intersects = operation_ == ScoredOperation::intersection;
+  /// For an element of the first input. Nothing: it is not in the intersection.
+  std::optional<double> common_score(const SortedSet::Element& element) const {
     double total = zero_for_nan(weighted(inputs_.front(), element.score));
     for (const ScoredInput& input : std::span(inputs_).subspan(1)) {
       const std::optional<double> score = input.score_of(element.member);
-      if (score.has_value() != intersects) return std::nullopt;
-      if (score) total = aggregated(total, weighted(input, *score));
+      if (!score) return std::nullopt;
+      total = aggregated(total, weighted(input, *score));
     }
     return total;
   }
 
-  ScoredMembers filter_first() {
+  ScoredMembers intersect() {
     ScoredMembers result;
     inputs_.front().for_each(kept_, [&](const SortedSet::Element& element) {
-      if (const auto score = filtered_score(element)) result.push_back({element.member, *score});
+      if (const auto score = common_score(element)) result.push_back({element.member, *score});
       return limit_ == 0 || result.size() < limit_;
     });
+    return result;
+  }
+
+  /// Goes through the smaller of the result and each input, so many small inputs take little time.
+  ScoredMembers subtract() {
+    ScoredMembers result;
+    inputs_.front().for_each(kept_, [&](const SortedSet::Element& element) {
+      result.push_back(element);
+      return true;
+    });
+    std::ranges::sort(result, {}, &SortedSet::Element::member);
+    const auto mark_as_removed = [&](const SortedSet::Element& element) {
+      const auto found =
+          std::ranges::lower_bound(result, element.member, {}, &SortedSet::Element::member);
+      if (found != result.end() && found->member == element.member)
+        found->score = std::numeric_limits<double>::quiet_NaN();
+      return true;
+    };
+    for (const ScoredInput& input : std::span(inputs_).subspan(1)) {
+      if (input.size() < result.size()) {
+        input.for_each(kept_, mark_as_removed);
+      } else {
+        std::erase_if(result,
+                      [&](const auto& one) { return input.score_of(one.member).has_value(); });
+      }
+    }
+    std::erase_if(result, [](const auto& one) { return std::isnan(one.score); });
     return result;
   }
 

@@ -142,6 +142,15 @@ TEST(SortedSetCommands, CombineSortedSetsAndSets) {
       });
 }
 
+TEST(SortedSetCommands, SubtractSmallerAndLargerInputs) {
+  TestStore store;
+  store("ZADD z 4 1 3 2 2 3 1 4");
+  store("SADD small 1 9");
+  store("SADD large 1 3 7 8 9");
+  EXPECT_EQ(store("ZDIFF 5 z small none large small WITHSCORES"), "['4' '1' '2' '3']");
+  EXPECT_EQ(store("ZDIFF 3 large small z"), "['7' '8']");
+}
+
 TEST(SortedSetCommands, WaitWithoutAnEntryUntilThereIsAMember) {
   TestStore store;
   for (const char* command : {"BZPOPMIN a b 1.5", "BZPOPMAX a b 1.5", "BZMPOP 1.5 2 a b MIN"}) {

@@ -8,7 +8,9 @@
 #include <utility>
 #include <variant>
 
+#include "kv/commands/computed.hpp"
 #include "kv/commands/families.hpp"
+#include "kv/commands/numbers.hpp"
 #include "kv/commands/sorted_set_support.hpp"
 #include "kv/floating.hpp"
 
@@ -56,8 +58,9 @@ std::optional<ScoreBound> parse_score_bound(std::string_view text) {
   const bool is_open = text.starts_with('(');
   text.remove_prefix(is_open ? 1 : 0);
   if (text.empty()) return ScoreBound{0, is_open};
-  text.remove_prefix(std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
-  return parse_double(text).transform([&](double score) { return ScoreBound{score, is_open}; });
+  return parse_double(without_leading_space(text)).transform([&](double score) {
+    return ScoreBound{score, is_open};
+  });
 }
 
 std::optional<MemberBound> parse_member_bound(std::string_view text) {
@@ -105,12 +108,8 @@ RankRange limited_range(const SortedSet& set, std::uint64_t start, std::uint64_t
 
 RankRange ranks_in(const SortedSet& set, const RangeBounds<std::int64_t>& bounds,
                    const RangeQuery& query) {
-  const auto size = static_cast<std::int64_t>(set.size());
-  const std::int64_t start = std::max<std::int64_t>(bounds.min + (bounds.min < 0 ? size : 0), 0);
-  const std::int64_t stop = std::min(bounds.max + (bounds.max < 0 ? size : 0), size - 1);
-  if (start > stop) return {};
-  return limited_range(set, static_cast<std::uint64_t>(start), static_cast<std::uint64_t>(stop + 1),
-                       query);
+  const auto range = IndexRange::of(set.size(), bounds.min, bounds.max);
+  return RankRange::of(set, range.first, range.count, query.is_reversed);
 }
 
 std::uint64_t count_scores_below(const SortedSet& set, double score, bool or_equal) {

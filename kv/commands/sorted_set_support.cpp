@@ -54,8 +54,9 @@ void write_range(ReplyWriter& reply, const SortedSet& set, const RankRange& rang
   range.for_each(set, [&](const auto& element) { write_element(reply, element, scores); });
 }
 
-std::string_view KeptMembers::keep(std::string_view member) {
-  return parse_integer(member) ? integers_.emplace_back(member) : member;
+std::string_view KeptMembers::keep(const Set& set, std::string_view member) {
+  const bool may_be_in_cursor = set.size() <= Set::kIntegersMax && parse_integer(member);
+  return may_be_in_cursor ? *integers_.emplace(member).first : member;
 }
 
 }  // namespace proa::kv

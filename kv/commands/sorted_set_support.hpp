@@ -1,8 +1,9 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
+#include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -75,26 +76,13 @@ void begin_elements(ReplyWriter& reply, std::uint64_t count, Scores scores);
 void write_element(ReplyWriter& reply, const SortedSet::Element& element, Scores scores);
 void write_range(ReplyWriter& reply, const SortedSet& set, const RankRange& range, Scores scores);
 
-/// Replaces `key` by a result, or deletes it for an empty one, and replies the size.
-template <class Collection>
-void store_computed(Call& call, std::string_view key, Collection result, std::string_view event) {
-  call.reply.count(result.size());
-  if (result.empty()) {
-    if (call.keys.erase(key)) call.keys.changed(key, EventClass::generic, "del");
-    return;
-  }
-  call.keys.put(key, Value(std::move(result)));
-  constexpr bool kIsList = Collection::kType == Type::list;
-  call.keys.changed(key, kIsList ? EventClass::list : EventClass::sorted_set, event);
-}
-
 /// Keeps members of a Set beyond their cursor, which holds the digits of an integer.
 class KeptMembers {
  public:
-  std::string_view keep(std::string_view member);
+  std::string_view keep(const Set& set, std::string_view member);
 
  private:
-  std::deque<std::string> integers_ = {};
+  std::set<std::string, std::less<>> integers_ = {};
 };
 
 }  // namespace proa::kv

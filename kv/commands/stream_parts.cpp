@@ -1,4 +1,5 @@
 #include "kv/commands/stream_parts.hpp"
+#include "kv/commands/numbers.hpp"
 
 #include <array>
 #include <charconv>
@@ -8,17 +9,6 @@ namespace proa::kv {
 namespace {
 
 constexpr std::size_t kStreamIdBytesMax = 127;
-
-/// Redis accepts spaces, a plus sign and zeros before these numbers.
-std::optional<std::uint64_t> part_of_stream_id(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
-  if (text.starts_with('+')) text.remove_prefix(1);
-  std::uint64_t value = 0;
-  const char* const end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, value);
-  if (parsed.ec != std::errc{} || parsed.ptr != end) return std::nullopt;
-  return value;
-}
 
 std::optional<StreamId> parse_end_of_stream_range(const Call& call, std::string_view text,
                                                   bool is_last) {
@@ -57,9 +47,9 @@ std::optional<std::uint64_t> entries_added_up_to(const Stream& stream, StreamId 
 std::optional<StreamId> stream_id_of(std::string_view text, std::uint64_t default_sequence) {
   if (text.size() > kStreamIdBytesMax) return std::nullopt;
   const std::size_t dash = text.find('-');
-  const auto milliseconds = part_of_stream_id(text.substr(0, dash));
+  const auto milliseconds = parse_unsigned(text.substr(0, dash));
   const auto sequence =
-      dash == text.npos ? default_sequence : part_of_stream_id(text.substr(dash + 1));
+      dash == text.npos ? default_sequence : parse_unsigned(text.substr(dash + 1));
   if (!milliseconds || !sequence) return std::nullopt;
   return StreamId{*milliseconds, *sequence};
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kv/rdb/checksum.hpp"
+#include "kv/rdb/lzf.hpp"
 #include "kv/rdb/values.hpp"
 #include "proa/base/detail/byte_order.hpp"
 #include "proa/base/detail/byte_writer.hpp"
@@ -25,6 +26,17 @@ std::uint64_t dump_budget_bytes(std::size_t bytes) {
   constexpr std::uint64_t kAlways = 16U << 20;
   constexpr std::uint64_t kFactor = 1024;
   return kAlways + std::min<std::uint64_t>(kFactor * bytes, kStringBytesMax);
+}
+
+/// What a compressed string at the beginning of `bytes` expands to; 0 if there can be none.
+std::uint64_t announced_bytes(std::string_view bytes) {
+  rdb::MemorySource source(bytes);
+  rdb::Reader from(source, 0);
+  if (from.big(1).value_or(0) != rdb::kCompressed) return 0;
+  const std::uint64_t input = from.length().value_or(0);
+  if (input == 0 || input > source.rest().size()) return 0;
+  const std::uint64_t output = from.length().value_or(0);
+  return output <= input * rdb::kLzfFactorMax ? output : 0;
 }
 
 }  // namespace
@@ -66,11 +78,13 @@ Result<Value> value_of_dump(std::string_view dump) {
 }
 
 std::uint64_t expanded_bytes_of_dump(std::string_view dump) {
-  rdb::MemorySource source(dump);
-  rdb::Reader from(source, 0);
-  const bool is_compressed = from.big(1).value_or(1) == std::to_underlying(rdb::Encoding::string) &&
-                             from.big(1).value_or(0) == rdb::kCompressed;
-  return is_compressed && from.length() ? from.length().value_or(0) : 0;
+  if (dump.starts_with(static_cast<char>(rdb::Encoding::string)))
+    return announced_bytes(dump.substr(1));
+  constexpr auto kMark = static_cast<char>(rdb::kCompressed);
+  std::uint64_t bytes = 0;
+  for (std::size_t at = dump.find(kMark); at < dump.size(); at = dump.find(kMark, at + 1))
+    bytes += announced_bytes(dump.substr(at));
+  return std::min<std::uint64_t>({bytes, dump.size() * rdb::kLzfFactorMax, kStringBytesMax});
 }
 
 }  // namespace proa::kv

@@ -17,7 +17,8 @@ namespace proa::kv {
 SharedBytes dump_of(const Value& value, UnixTime now);
 /// The detail of an error is the reply of Redis. Errors: corrupt, unsupported_protocol.
 Result<Value> value_of_dump(std::string_view dump);
-/// The length that the dump of a compressed string announces, and otherwise 0. Checks nothing else.
+/// At least the length that the compressed strings in a dump expand to; exact for one string.
+/// It does not parse the value, so it is quick and needs no memory.
 std::uint64_t expanded_bytes_of_dump(std::string_view dump);
 
 }  // namespace proa::kv

@@ -174,6 +174,13 @@ TEST(Dump, OfACompressedStringAnnouncesItsLength) {
   EXPECT_EQ(expanded_bytes_of_dump(rdb::bytes_of_hex("00 c3 05")), 0U);
 }
 
+TEST(Dump, OfACollectionAnnouncesItsCompressedElements) {
+  const std::string list =
+      rdb::bytes_of_hex("01 03 c3 05 0a 0061 e00000 02 c3a4 c3 05 0a 0061 e00000");
+  EXPECT_TRUE(value_of_dump(rdb::framed(list)));
+  EXPECT_EQ(expanded_bytes_of_dump(list), 20U);
+}
+
 TEST(Dump, WithWrongCompressedBytesIsRefused) {
   const std::string whole = "\x01xy\x20\x01\xE0\x01\x04";
   ASSERT_EQ(expanded(whole, 15), "xyxyxxyxyxxyxyx");

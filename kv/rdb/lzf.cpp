@@ -55,7 +55,7 @@ Result<std::size_t> expand(std::string_view input, char* output) {
 }  // namespace
 
 Result<std::string> decompress(std::string_view input, std::size_t bytes) {
-  // Checks before it allocates: the output may be 88 times as long as the input.
+  // Checks before it allocates: the output may be much longer than the input.
   PROA_TRY(const std::size_t found, expand(input, nullptr));
   if (found != bytes) return damaged_lzf();
   std::string output(bytes, '\0');
