@@ -1,6 +1,7 @@
 #include "tests/kv/random_commands.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "kv/commands/command_table.hpp"
@@ -15,7 +16,7 @@ bool is_count_of_next(const SyntaxPart& part) {
   return part.name == "numkeys" || part.name == "numfields" || part.name == "numids";
 }
 
-std::vector<const Command*> rows_of_group(Group group) {
+std::vector<const Command*> find_rows_of_group(Group group) {
   std::vector<const Command*> rows;
   for (const Command* const row : store_commands().rows()) {
     const bool is_on_keys = row->has(kWrite | kReadOnly) && !row->has(kInternal);
@@ -28,14 +29,24 @@ std::vector<const Command*> rows_of_group(Group group) {
   return rows;
 }
 
+const std::vector<const Command*>& rows_of_group(Group group) {
+  static const auto kRows = [] {
+    std::array<std::vector<const Command*>, std::to_underlying(Group::server) + 1> all;
+    for (std::size_t at = 0; at < all.size(); ++at)
+      all[at] = find_rows_of_group(static_cast<Group>(at));
+    return all;
+  }();
+  const std::vector<const Command*>& rows = kRows[std::to_underlying(group)];
+  return rows.empty() ? kRows[std::to_underlying(Group::generic)] : rows;
+}
+
 }  // namespace
 
 Words RandomCommands::next(Group group) {
   const bool is_other = group == Group::generic || random_.percent(4);
   group_ = is_other ? static_cast<Group>(random_.between(1, kKeyGroups)) : group;
   const bool is_generic = random_.percent(group == Group::generic ? 60 : 3);
-  std::vector<const Command*> rows = rows_of_group(is_generic ? Group::generic : group_);
-  if (rows.empty()) rows = rows_of_group(Group::generic);
+  const auto& rows = rows_of_group(is_generic ? Group::generic : group_);
   const Command* row = rows[random_.below(rows.size())];
   const bool removes_all = row->name.starts_with("flush") || row->name == "swapdb";
   if (removes_all) row = rows[random_.below(rows.size())];

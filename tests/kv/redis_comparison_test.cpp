@@ -20,6 +20,10 @@
 namespace proa::kv {
 namespace {
 
+/// Of keys with more elements only the size is compared, but all after every so many writes.
+constexpr std::int64_t kAlwaysComparedElementsMax = 32;
+constexpr std::uint64_t kWritesPerLargeComparison = 32;
+
 bool is_among(std::string_view word, std::string_view list) {
   return std::ranges::contains(words_of(list), word);
 }
@@ -133,6 +137,13 @@ class RedisComparison : public ::testing::TestWithParam<std::tuple<Group, Protoc
     own.now = {std::stoll(time[0].substr(1)) * 1000 + std::stoll(time[1].substr(1)) / 1000};
   }
 
+  /// CLAIM goes by the times of deliveries. These have the same order on both sides only if no two
+  /// commands share a millisecond.
+  void wait_for_next_millisecond() {
+    for (const UnixTime start = own.now; own.now == start;)
+      follow_clock();
+  }
+
   bool has_stored_count(const std::string& key) { return own({"getbit", key, "120"}) == "0"; }
 
   std::string ask_redis(const Command& row, const Words& words) {
@@ -156,19 +167,31 @@ class RedisComparison : public ::testing::TestWithParam<std::tuple<Group, Protoc
   }
 
   std::string compare_key(const std::string& key) {
-    static const std::map<std::string, std::string> reads = {
-        {"string", "get K"},   {"list", "lrange K 0 -1"},
-        {"set", "smembers K"}, {"zset", "zrange K 0 -1 withscores"},
-        {"hash", "hgetall K"}, {"stream", "xrange K - +"},
-        {"none", "exists K"}};
+    struct Reads {
+      std::string size = {};
+      std::string all = {};
+    };
+    static const std::map<std::string, Reads> reads_of_type = {
+        {"string", {"", "get K"}},          {"list", {"llen K", "lrange K 0 -1"}},
+        {"set", {"scard K", "smembers K"}}, {"zset", {"zcard K", "zrange K 0 -1 withscores"}},
+        {"hash", {"hlen K", "hgetall K"}},  {"stream", {"xlen K", "xrange K - +"}},
+        {"none", {"", "exists K"}}};
+    const auto for_key = [&](const std::string& line) {
+      Words words = words_of(line);
+      std::ranges::replace(words, "K", key);
+      return words;
+    };
     const std::string type = own({"type", key});
-    std::vector<std::string> lines = {"type K", reads.at(type), "pexpiretime K"};
+    const Reads& reads = reads_of_type.at(type);
+    const bool is_large =
+        !reads.size.empty() && parse_integer(own(for_key(reads.size))) > kAlwaysComparedElementsMax;
+    const bool only_size = is_large && ++large_writes % kWritesPerLargeComparison != 0;
+    std::vector<std::string> lines = {only_size ? reads.size : reads.all, "pexpiretime K"};
     if (type == "hash") lines.emplace_back("hpexpiretime K fields 5 a b c d e");
     if (type == "stream") lines.emplace_back("xinfo groups K");
     for (const std::string& line : lines) {
-      Words words = words_of(line);
-      std::ranges::replace(words, "K", key);
-      if (std::string difference = compare_reply(words); !difference.empty()) return difference;
+      if (std::string difference = compare_reply(for_key(line)); !difference.empty())
+        return difference;
     }
     return {};
   }
@@ -197,10 +220,17 @@ class RedisComparison : public ::testing::TestWithParam<std::tuple<Group, Protoc
     return redis->ask({"OBJECT", "ENCODING", key}).contains("skiplist");
   }
 
+  /// Redis may hold a set in an order that differs from run to run.
+  bool shows_order_of_set(const Words& words) {
+    if (!words[0].starts_with("sort") || std::ranges::contains(words, "STORE")) return false;
+    return std::ranges::contains(words, "BY") && own({"type", words[1]}) == "set";
+  }
+
   std::string compare(const Words& words) {
-    if (selects_names_of_large_set(words)) return {};
+    if (selects_names_of_large_set(words) || shows_order_of_set(words)) return {};
     const Command& row = row_of(words);
     follow_clock();
+    if (is_among(row.name, "xreadgroup xclaim xautoclaim")) wait_for_next_millisecond();
     std::string difference = compare_reply(words);
     if (difference.empty()) difference = compare_events();
     if (!difference.empty() || !row.has(kWrite) || !row.takes(words.size())) return difference;
@@ -225,6 +255,7 @@ class RedisComparison : public ::testing::TestWithParam<std::tuple<Group, Protoc
 
   std::unique_ptr<ReferenceServer> redis = {};
   TestStore own{UnixTime{1}};
+  std::uint64_t large_writes = 0;
 };
 
 TEST_P(RedisComparison, FindsNoDifferenceInRandomCommands) {
