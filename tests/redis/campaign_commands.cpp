@@ -14,7 +14,7 @@ using kv::Group;
 
 constexpr std::size_t kCommandClients = 2;
 constexpr std::size_t kCommandsPerPipeline = 12;
-constexpr Duration kPipelinePauseMax = 500ms;
+constexpr Duration kPipelinePauseMax = 900ms;
 constexpr Duration kPipelinePatience = 1s;
 constexpr std::uint64_t kDeadlineMax = 2000;  // milliseconds
 constexpr std::array kGroupsWithTrees = {Group::list, Group::set, Group::sorted_set, Group::hash};

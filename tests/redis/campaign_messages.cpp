@@ -10,7 +10,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t kPublishers = 2;
-constexpr Duration kPublishPauseMax = 1200ms;
+constexpr Duration kPublishPauseMax = 1600ms;
 constexpr Duration kPublishPatience = 1s;
 constexpr Duration kSubscribePauseMax = 500ms;
 constexpr Duration kSubscriptionMax = 30s;
