@@ -12,6 +12,16 @@ namespace {
 /// So many known replies wait for the batch, which saves a write to the socket: OK and QUEUED of a
 /// short transaction. More leave at once, so that the client parses them during the commit.
 constexpr std::size_t kHeldReplyBytesMax = 160;
+
+/// The replies to an entry have a limit, above all on a follower. Reads behind its last write that
+/// have exceeded it stay open, and are sent again as a read.
+void drop_refused_reads(kv::Replies& replies, std::size_t first) {
+  for (std::size_t reply = first; reply < replies.all.size(); ++reply) {
+    const std::string_view text = replies.text_of(reply);
+    if (text.starts_with("-ERR executed, but ") || text.starts_with("-ERR not executed: "))
+      return replies.all.resize(reply);
+  }
+}
 }  // namespace
 
 void BatchRunner::send() {
@@ -107,15 +117,14 @@ void BatchRunner::pass_answer() {
 void BatchRunner::pass_replies(kv::Replies replies) {
   using End = kv::Replies::End;
   if (replies.end == End::out_of_memory) return batch_.on_out_of_memory(part_);
-  const bool asks_for_log = replies.end == End::needs_log && !part_.is_entry;
   const std::size_t needed = part_.is_entry ? part_.commands : part_.first_commands;
-  if (asks_for_log) {
-    batch_.on_needs_log();
-  } else if (replies.end != End::watched_changed && replies.all.size() < needed) {
+  if (replies.end == End::watched_changed ? !batch_.has_watched_keys()
+                                          : replies.all.size() < needed) {
     return pass_failure({.code = Errc::protocol_error,
                          .outcome = part_.is_entry ? Outcome::unknown : Outcome::not_executed,
                          .detail = "the leader has sent too few replies"});
   }
+  if (part_.is_entry) drop_refused_reads(replies, part_.commands_to_last_write);
   clock_.on_executed(batch_.front().arrived_at, std::max<std::size_t>(replies.all.size(), 1));
   order_.begin(std::move(replies), part_);
   order_.go_on();

@@ -52,7 +52,8 @@ ClientBatch::Part ClientBatch::next_part() const {
     if (part.commands == 0) part.first_commands = request.replies;
     part.commands += request.replies;
     part.bytes += request.bytes;
-    part.is_entry = part.is_entry || request.is_entry() || needs_log_;
+    if (request.is_entry()) part.commands_to_last_write = part.commands;
+    part.is_entry = part.is_entry || request.is_entry();
     part.counts_subscribers = part.counts_subscribers || (request.flags & kv::kPubSub) != 0;
     part.needs_store = part.commands > 0 || watched_.size() > 0;
   }
@@ -116,7 +117,7 @@ void ClientBatch::clear() {
   later_.reset();
   next_ = text_begin_ = request_bytes_ = slow_commands_ = 0;
   part_requests_max_ = SIZE_MAX;
-  has_lacked_memory_ = may_free_memory_ = needs_log_ = is_sealed_ = false;
+  has_lacked_memory_ = may_free_memory_ = is_sealed_ = false;
 }
 
 }  // namespace proa::server

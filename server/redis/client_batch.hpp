@@ -52,6 +52,7 @@ class ClientBatch {
     std::size_t requests = 0;
     std::size_t commands = 0;
     std::size_t first_commands = 0;  ///< of the first request; a read answers these at least
+    std::size_t commands_to_last_write = 0;
     std::size_t bytes = 0;
     bool is_entry = false;
     bool needs_store = false;
@@ -75,6 +76,7 @@ class ClientBatch {
     return commands_.memory() + requests_.size() * sizeof(BatchedRequest);
   }
   bool has_entry() const { return std::ranges::any_of(open(), &BatchedRequest::is_entry); }
+  bool has_watched_keys() const { return watched_.size() > 0; }
   bool may_free_memory() const { return may_free_memory_; }
   bool has_slow_reply() const { return slow_commands_ > kFewOwnCommands; }  ///< see LongWork
   LateReply* late_reply() const { return later_.get(); }
@@ -84,7 +86,6 @@ class ClientBatch {
   SharedBytes encode(const Part& part, std::uint64_t origin) const;
   /// Decides which requests lack memory, or makes the next part smaller.
   void on_out_of_memory(const Part& part);
-  void on_needs_log() { needs_log_ = true; }
 
   const BatchedRequest& front() const { return requests_[next_]; }  ///< the first open request
   std::span<const HeldCommands::Step> steps_of(const BatchedRequest& request) const {
@@ -116,7 +117,6 @@ class ClientBatch {
   std::size_t part_requests_max_ = SIZE_MAX;  ///< less after the leader has lacked memory
   bool has_lacked_memory_ = false;            ///< for a single request
   bool may_free_memory_ = false;
-  bool needs_log_ = false;
   bool is_sealed_ = false;
 };
 

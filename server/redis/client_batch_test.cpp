@@ -74,21 +74,32 @@ TEST_F(BatchOfAClient, AsksForTheRestOfAReadOnlyWhenTheClientHasRoom) {
   EXPECT_EQ(ask(client, "").size(), 50 * 10'010U);
 }
 
-TEST_F(BatchOfAClient, BecomesAnEntryIfAReadNeedsTheLog) {
+TEST_F(BatchOfAClient, AsksAgainForTheLastReadsOfAnEntryIfItsRepliesWereTooLong) {
   Client& client = begin();
-  send(client, "GET k\r\nSTRLEN k\r\n");
-  kv::Replies first = {.bytes = {.text = "$-1\r\n"}, .end = kv::Replies::End::needs_log};
-  first.close();
-  std::exchange(replica->reads, {}).at(0).done(first);
-  EXPECT_EQ(ask(client, ""), "$-1\r\n:0\r\n");
-  EXPECT_THAT(replica->write_batches, ElementsAre(1U));
+  const std::string too_long = "-ERR executed, but the reply is too large\r\n";
+  send(client, "GET k\r\nSET k 1\r\nMULTI\r\nSTRLEN k\r\nGET k\r\nEXEC\r\nEXISTS k\r\n");
+  Write write = std::move(std::exchange(replica->writes, {}).at(0));
+  ASSERT_TRUE(replica->apply(write.batch));
+  kv::Replies replies;
+  for (const char* const reply :
+       {too_long.c_str(), "+OK\r\n", ":1\r\n", too_long.c_str(), ":1\r\n"}) {
+    replies.bytes.text += reply;
+    replies.close();
+  }
+  write.done(replies);
+  EXPECT_EQ(ask(client, ""),
+            too_long + "+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n$1\r\n1\r\n:1\r\n");
+  EXPECT_THAT(replica->write_batches, ElementsAre(5U));
+  EXPECT_THAT(replica->read_batches, ElementsAre(3U));
 }
 
 TEST_F(BatchOfAClient, HasAnUnknownOutcomeIfRepliesAreMissing) {
   Client& client = begin();
-  send(client, "INCR n\r\n");
-  std::exchange(replica->writes, {}).at(0).done(kv::Replies{});
-  EXPECT_THAT(ask(client, ""), StartsWith("-TIMEOUT outcome unknown"));
+  for (const auto end : {kv::Replies::End::done, kv::Replies::End::watched_changed}) {
+    send(client, "INCR n\r\n");
+    std::exchange(replica->writes, {}).at(0).done(kv::Replies{.end = end});
+    EXPECT_THAT(ask(client, ""), StartsWith("-TIMEOUT outcome unknown"));
+  }
 }
 
 TEST_F(BatchOfAClient, HasABlockingCommandAloneUnlessItIsInATransaction) {

@@ -38,6 +38,31 @@ constexpr auto kGroupNames = std::to_array<std::string_view>(
      "geo", "pubsub", "transactions", "connection", "server"});
 static_assert(kGroupNames.size() == std::to_underlying(kv::Group::server) + 1);
 
+/// The categories of access that do not follow from the row.
+constexpr auto kSpecialCategories = std::to_array<std::pair<std::string_view, std::string_view>>(
+    {{"lastsave", "@admin @fast @dangerous"},
+     {"role", "@admin @fast @dangerous"},
+     {"sort", "@write @set @sortedset @list @slow @dangerous"},
+     {"sort_ro", "@read @set @sortedset @list @slow @dangerous"},
+     {"wait", "@slow @blocking @connection"},
+     {"waitaof", "@slow @blocking @connection"}});
+
+/// A key spec of kv::KeyPlaces::find, so that clients of a cluster can find these keys themselves.
+struct KeysAfterWord {
+  std::string_view command = {};
+  std::size_t spec = 0;
+  std::string_view word = {};
+  int search_from = 0;
+  bool takes_half_of_rest = false;  ///< otherwise one key follows
+};
+constexpr auto kKeysAfterWords =
+    std::to_array<KeysAfterWord>({{"georadius", 1, "STORE", 6},
+                                  {"georadius", 2, "STOREDIST", 6},
+                                  {"georadiusbymember", 1, "STORE", 5},
+                                  {"georadiusbymember", 2, "STOREDIST", 5},
+                                  {"xread", 0, "STREAMS", 1, true},
+                                  {"xreadgroup", 0, "STREAMS", 4, true}});
+
 Words split_text(std::string_view text, std::string_view separator) {
   Words words;
   for (const auto word : std::views::split(text, separator))
@@ -81,6 +106,28 @@ void write_key_search(kv::ReplyWriter& out, std::string_view type,
   }
 }
 
+/// Both searches of a key spec. False: there is no such spec.
+bool write_search_for_word(kv::ReplyWriter& out, std::string_view command, std::size_t spec) {
+  const auto* const found = std::ranges::find_if(kKeysAfterWords, [&](const KeysAfterWord& one) {
+    return one.command == command && one.spec == spec;
+  });
+  if (found == kKeysAfterWords.end()) return false;
+  out.map(2);
+  out.bulk("type");
+  out.bulk("keyword");
+  out.bulk("spec");
+  out.map(2);
+  out.bulk("keyword");
+  out.bulk(found->word);
+  out.bulk("startfrom");
+  out.integer(found->search_from);
+  out.bulk("find_keys");
+  const bool is_half = found->takes_half_of_rest;
+  write_key_search(out, "range",
+                   {{"lastkey", is_half ? -1 : 0}, {"keystep", 1}, {"limit", is_half ? 2 : 0}});
+  return true;
+}
+
 void write_key_specs(kv::ReplyWriter& out, const kv::Command& row) {
   const Words uses = split_text(row.access, "; ");
   const std::size_t ranges = range_specs_of(row, uses.size());
@@ -92,6 +139,7 @@ void write_key_specs(kv::ReplyWriter& out, const kv::Command& row) {
     out.bulk("flags");
     write_simple_set(out, split_text(uses[i], " "));
     out.bulk("begin_search");
+    if (write_search_for_word(out, row.name, i)) continue;
     first > 0 ? write_key_search(out, "index", {{"index", first}})
               : write_key_search(out, "unknown", {});
     out.bulk("find_keys");
@@ -159,6 +207,9 @@ Words access_categories_of(const kv::Command& row) {
   using enum kv::Group;
   const bool is_container = row.run == nullptr && row.flags == 0 && !row.name.contains('|');
   if (is_container) return {"@slow"};
+  for (const auto& [name, categories] : kSpecialCategories) {
+    if (name == row.name) return split_text(categories, " ");
+  }
   const bool uses_keyspace =
       row.group == generic ||
       (row.group == server && row.has(kv::kWrite | kv::kReadOnly) && row.keys.first == 0);

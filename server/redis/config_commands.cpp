@@ -188,7 +188,8 @@ constexpr auto kConfigCommands = std::to_array<ServerCommand>({
       .flags = kForAdmins,
       .group = kv::Group::server,
       .since = "2.0.0",
-      .summary = "Sets the counters of INFO to 0."},
+      .summary = "Sets the counters of INFO to 0.",
+      .tips = "request_policy:all_nodes response_policy:all_succeeded"},
      config_resetstat,
      kAlone},
     {{.name = "config|rewrite",
@@ -196,7 +197,8 @@ constexpr auto kConfigCommands = std::to_array<ServerCommand>({
       .flags = kForAdmins,
       .group = kv::Group::server,
       .since = "2.8.0",
-      .summary = "Is refused."},
+      .summary = "Is refused.",
+      .tips = "request_policy:all_nodes response_policy:all_succeeded"},
      config_rewrite},
 });
 

@@ -38,44 +38,46 @@ void answer_hello(Session& session) {
   out.array(0);
 }
 
-/// False: it replied an error. A client that has logged in before stays so.
-bool log_in(Session& session, std::string_view user, std::string_view password) {
-  if (!session.server->options.access.accepts(user, password)) {
-    session.writer().error("WRONGPASS invalid username-password pair or user is disabled.");
-    return false;
-  }
-  session.needs_login = false;
-  return true;
-}
+constexpr const char* kWrongPassword =
+    "WRONGPASS invalid username-password pair or user is disabled.";
 
 struct HelloOptions {
+  std::optional<kv::Protocol> protocol = {};
   kv::Args login = {};  ///< user and password
   std::optional<std::string_view> name = {};
 };
 
-/// Nothing: it replied an error.
-std::optional<HelloOptions> hello_options(Session& session, kv::Args args) {
-  HelloOptions options;
+/// Returns an error, or nothing.
+std::string check_hello(const Session& session, kv::Args args, HelloOptions& into) {
+  if (args.size() > 1) {
+    const auto version = kv::parse_integer(args[1]);
+    if (!version) return "ERR Protocol version is not an integer or out of range";
+    if (*version != 2 && *version != 3) return "NOPROTO unsupported protocol version";
+    into.protocol = static_cast<kv::Protocol>(*version);
+  }
   for (std::size_t at = 2; at < args.size();) {
     const std::size_t left = args.size() - at;
     if (equal_ignoring_case(args[at], "AUTH") && left >= 3) {
-      options.login = args.subspan(at + 1, 2);
+      into.login = args.subspan(at + 1, 2);
       at += 3;
     } else if (equal_ignoring_case(args[at], "SETNAME") && left >= 2) {
-      options.name = args[at + 1];
-      if (const auto why = client_name_error(*options.name)) {
-        session.writer().error(*why);
-        return std::nullopt;
-      }
+      into.name = args[at + 1];
+      if (const auto why = client_name_error(*into.name)) return std::string{*why};
       at += 2;
     } else {
-      session.writer().error("ERR Syntax error in HELLO option '" + shown(args[at]) + "'");
-      return std::nullopt;
+      return "ERR Syntax error in HELLO option '" + shown(args[at]) + "'";
     }
   }
-  return options;
+  if (!into.login.empty())
+    return session.server->options.access.accepts(into.login[0], into.login[1]) ? ""
+                                                                                : kWrongPassword;
+  if (!session.needs_login) return {};
+  return "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
+         "<proto> AUTH <user> <pass> option can be used to authenticate the client and select the "
+         "RESP protocol version at the same time";
 }
 
+/// After a wrong password, a client that has logged in before stays so.
 void auth(Session& session, kv::Args args) {
   if (args.size() > 3) return session.writer().syntax_error();
   if (args.size() == 2 && !session.server->options.access.needs_password()) {
@@ -84,7 +86,10 @@ void auth(Session& session, kv::Args args) {
         "sure your configuration is correct?");
   }
   const std::string_view user = args.size() == 3 ? args[1] : "default";
-  if (log_in(session, user, args.back())) session.writer().ok();
+  if (!session.server->options.access.accepts(user, args.back()))
+    return session.writer().error(kWrongPassword);
+  session.needs_login = false;
+  session.writer().ok();
 }
 
 void echo(Session& session, kv::Args args) { session.writer().bulk(args[1]); }
@@ -127,29 +132,12 @@ void select_database(Session& session, kv::Args args) {
 }
 
 void hello(Session& session, kv::Args args) {
-  kv::Protocol wanted = session.protocol;
-  if (args.size() > 1) {
-    const auto version = kv::parse_integer(args[1]);
-    if (!version) {
-      return session.writer().error("ERR Protocol version is not an integer or out of range");
-    }
-    if (*version != 2 && *version != 3) {
-      return session.writer().error("NOPROTO unsupported protocol version");
-    }
-    wanted = static_cast<kv::Protocol>(*version);
-  }
-  const std::optional<HelloOptions> options = hello_options(session, args);
-  if (!options) return;
-  const kv::Args login = options->login;
-  if (!login.empty() && !log_in(session, login[0], login[1])) return;
-  if (session.needs_login) {
-    return session.writer().error(
-        "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
-        "<proto> AUTH <user> <pass> option can be used to authenticate the client and select the "
-        "RESP protocol version at the same time");
-  }
-  if (options->name) session.name = *options->name;
-  session.protocol = wanted;
+  HelloOptions options;
+  if (const std::string error = check_hello(session, args, options); !error.empty())
+    return session.writer().error(error);
+  session.needs_login = false;
+  if (options.name) session.name = *options.name;
+  session.protocol = options.protocol.value_or(session.protocol);
   answer_hello(session);
 }
 
@@ -218,5 +206,10 @@ constexpr auto kConnectionCommands = std::to_array<ServerCommand>({
 }  // namespace
 
 std::span<const ServerCommand> connection_commands() { return kConnectionCommands; }
+
+std::optional<kv::Protocol> protocol_chosen_by(const Session& session, kv::Args hello) {
+  HelloOptions options;
+  return check_hello(session, hello, options).empty() ? options.protocol : std::nullopt;
+}
 
 }  // namespace proa::server

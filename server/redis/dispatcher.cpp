@@ -163,12 +163,15 @@ void Dispatcher::queue(const resp::Request& request, const kv::Command& row) {
                            session_.server->options.request.request_bytes ||
                        transaction.commands.size() >= kv::kCommandsPerBatchMax;
   if (is_full) return refuse(request, &row, "ERR the transaction is too large");
-  transaction.bytes += request.bytes;
   transaction.flags |= row.flags;
-  transaction.commands.add(row, {.database = transaction.database, .protocol = session_.protocol},
-                           request.arguments, reader_.owner());
-  if (&row == select_)
-    transaction.database = database_named(request.arguments[1]).value_or(transaction.database);
+  if (!transaction.has_error) {
+    transaction.bytes += request.bytes;
+    transaction.commands.add(row, transaction.context, request.arguments, reader_.owner());
+  }
+  kv::Context& next = transaction.context;
+  if (&row == select_) next.database = database_named(request.arguments[1]).value_or(next.database);
+  if (&row == hello_)
+    next.protocol = protocol_chosen_by(session_, request.arguments).value_or(next.protocol);
   if (!session_.is_silent()) batch_.add_reply("+QUEUED\r\n");
 }
 

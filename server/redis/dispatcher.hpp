@@ -56,6 +56,7 @@ class Dispatcher {
   ClientBatch& batch_;
   const kv::Command* config_set_ = all_commands().find("config|set");
   const kv::Command* exec_ = all_commands().find("exec");
+  const kv::Command* hello_ = all_commands().find("hello");
   const kv::Command* select_ = all_commands().find("select");
   const kv::Command* watch_ = all_commands().find("watch");
 };

@@ -20,7 +20,7 @@ class ReplyOrder {
   ReplyOrder(Session& session, RequestReader& reader, ClientBatch& batch, Outbox& outbox)
       : session_(session), reader_(reader), batch_(batch), outbox_(outbox) {}
 
-  /// Takes the replies to a part. Those to a read may end before the part does.
+  /// Takes the replies to a part. They may end before the part does.
   void begin(kv::Replies replies, const ClientBatch::Part& part);
   bool has_begun() const { return requests_left_ > 0; }
   /// Passes them on, and runs the server's commands of a transaction. If these take long, it

@@ -70,6 +70,8 @@ void run_command(const kv::Command& row, Session& session, kv::Args args);
 
 /// The number in SELECT, if there is such a database.
 std::optional<std::uint8_t> database_named(std::string_view word);
+/// The protocol that HELLO with these arguments would set. Nothing: it names none, or would fail.
+std::optional<kv::Protocol> protocol_chosen_by(const Session& session, kv::Args hello);
 
 // Functions for rows of several files.
 void reply_help(Session& session, kv::Args args);   ///< lists the subcommands

@@ -245,6 +245,10 @@ TEST_F(ServerCommands, CommandFindsKeysThatACountOrAWordPlaces) {
   EXPECT_EQ(ask(client, "COMMAND GETKEYS XREAD STREAMS s 0\r\n"), "*1\r\n$1\r\ns\r\n");
   EXPECT_THAT(ask(client, "COMMAND INFO zunionstore\r\n"),
               AllOf(HasSubstr("+movablekeys"), HasSubstr("+@sortedset"), HasSubstr("keynumidx")));
+  EXPECT_THAT(ask(client, "COMMAND INFO xreadgroup\r\n"),
+              HasSubstr("$7\r\nSTREAMS\r\n$9\r\nstartfrom\r\n:4\r\n$9\r\nfind_keys\r\n"));
+  EXPECT_THAT(ask(client, "COMMAND INFO wait\r\n"),
+              AllOf(HasSubstr("+blocking"), HasSubstr("+@connection")));
 }
 
 TEST_F(ServerCommands, CommandDescribesAllRowsInOneReply) {

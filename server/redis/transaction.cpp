@@ -24,7 +24,7 @@ std::optional<std::int64_t> take_number(std::string_view& text, char type) {
 
 void multi(Session& session, kv::Args) {
   if (session.transaction) return session.writer().error("ERR MULTI calls can not be nested");
-  session.transaction.emplace().database = session.database;
+  session.transaction.emplace().context = session.context();
   session.writer().ok();
 }
 

@@ -14,10 +14,10 @@ namespace proa::server {
 /// The commands since MULTI.
 struct Transaction {
   HeldCommands commands = {};
-  std::size_t bytes = 0;      ///< of their requests
-  kv::Flags flags = 0;        ///< that any of them has
-  std::uint8_t database = 0;  ///< of the next one
-  bool has_error = false;     ///< a command was refused, so EXEC will be, too
+  std::size_t bytes = 0;     ///< of their requests
+  kv::Flags flags = 0;       ///< that any of them has
+  kv::Context context = {};  ///< of the next one
+  bool has_error = false;    ///< a command was refused, so EXEC will be, too
 };
 
 /// The keys since WATCH.

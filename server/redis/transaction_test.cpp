@@ -33,6 +33,25 @@ TEST_F(TransactionTest, IsOneWriteWithAllReplies) {
   EXPECT_EQ(ask(client, "MULTI\r\nEXEC\r\nGET k\r\n"), "+OK\r\n*0\r\n$-1\r\n");
 }
 
+TEST_F(TransactionTest, GivesTheCommandsBehindHelloItsProtocol) {
+  start();
+  Client& client = connect();
+  const std::string replies =
+      ask(client,
+          "MULTI\r\nGET k\r\nHELLO 3\r\nGET k\r\nHELLO 2 AUTH a b\r\nGET k\r\nEXEC\r\nGET k\r\n");
+  EXPECT_THAT(replies, ::testing::HasSubstr("*5\r\n$-1\r\n%7\r\n"));
+  EXPECT_THAT(replies, ::testing::HasSubstr("*0\r\n_\r\n-WRONGPASS"));
+  EXPECT_THAT(replies, EndsWith("disabled.\r\n_\r\n_\r\n"));
+}
+
+TEST_F(TransactionTest, HoldsNoMoreCommandsOnceOneIsRefused) {
+  start({.request = {.request_bytes = 100}});
+  Client& client = connect();
+  ask(client, "MULTI\r\nNO\r\n");
+  EXPECT_EQ(ask(client, repeated("SET k v\r\n", 20)), repeated("+QUEUED\r\n", 20));
+  EXPECT_THAT(ask(client, "EXEC\r\n"), StartsWith("-EXECABORT"));
+}
+
 TEST_F(TransactionTest, OfGetsIsOneRead) {
   start();
   Client& client = connect();

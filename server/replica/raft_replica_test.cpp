@@ -179,6 +179,23 @@ TEST_F(Replicas, WithoutAPolicyWritesAreRefusedAtTheLimit) {
   EXPECT_EQ(store(0).figures().all.keys, oks);
 }
 
+// The client has got TIMEOUT, and its next write must not be followed by this one.
+TEST_F(Replicas, AWithdrawnWriteIsNotSentAgainWhenTheLeaderRefusesIt) {
+  start_and_settle();
+  MemoryBudget& budget = *budgets.at(leader());
+  const auto all = budget.take({.bytes = kLimit, .stores = true}, 0).value().value();
+  std::string reply;
+  send(follower(), "set k old", [&](std::string got) { reply = std::move(got); });
+  for (const Instant sent = cluster.scheduler().now(); cluster.scheduler().now() == sent;)
+    ASSERT_TRUE(cluster.step());
+  on(follower(), [&](Replica& replica) { replica.withdraw(clients); });
+  ASSERT_TRUE(cluster.run_for(100ms));
+  budget.give_back(all);
+  ASSERT_TRUE(cluster.run_for(1s));
+  EXPECT_THAT(reply, ::testing::HasSubstr(kMemoryIsUnsettled));
+  EXPECT_EQ(ask(leader(), "get k"), "nil");
+}
+
 TEST_F(Replicas, EvictionKeepsAFloodWithinTheLimitAndSparesKeysThatAFollowerReads) {
   start_and_settle();
   ASSERT_EQ(ask(follower(), "config set maxmemory-policy allkeys-lru"), "OK");

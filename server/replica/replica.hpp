@@ -36,7 +36,8 @@ using ReplyDone = Fn<void(Result<kv::Replies>)>;
 struct Write {
   SharedBytes batch = {};
   ReplyDone done = {};
-  std::uint64_t client = 0;  ///< below 2^63; it has at most one open write
+  /// Below 2^63. Its writes keep their order if each follows the end or the withdrawal of the last.
+  std::uint64_t client = 0;
   std::size_t commands = 1;
 };
 
@@ -82,8 +83,8 @@ class Replica {
   /// for one. After an error, Error::outcome says whether the write may have been
   /// executed. The caller limits the time.
   virtual void write(Write write) = 0;
-  /// The open write of this client, if it has not left this server, soon ends with
-  /// Outcome::not_executed.
+  /// The open writes of this client that have not left this server soon end with
+  /// Outcome::not_executed. The others are not sent again.
   virtual void withdraw(std::uint64_t /*client*/) {}
   /// The refusal for a request that has waited for too long.
   virtual Error cause_of_delay() const {

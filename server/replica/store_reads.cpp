@@ -1,6 +1,7 @@
 #include "server/replica/store_reads.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace proa::server {
@@ -9,6 +10,9 @@ namespace {
 constexpr std::size_t kReadsPerStepMax = 256;
 /// A command may take long although its batch and its reply are short.
 constexpr std::uint64_t kStepMicrosecondsMax = 2000;
+/// By then the client has got an error, see AnswerClock, and may have sent its read again.
+constexpr Duration kWaitForLaneMax = std::chrono::seconds{3};
+constexpr Duration kWaitForLanePerByte = std::chrono::microseconds{1};
 
 bool follows_events(const OpenRead& open) { return open.read.from != Read::From::any_store; }
 
@@ -73,7 +77,10 @@ void StoreReads::answer(OpenReads reads, const Unanswered& unanswered) {
     runtime_->at_turn_end([self = shared_from_this()] { self->turn_bytes_ = 0; });
   for (OpenRead& open : reads) {
     if (open.state == OpenRead::State::unread) {
-      waiting_.push_back({std::move(open), unanswered});
+      const Instant until =
+          runtime_->now() + kWaitForLaneMax +
+          kWaitForLanePerByte * static_cast<Duration::rep>(open.read.batch.size());
+      waiting_.push_back({std::move(open), unanswered, until});
     } else {
       end_read(open, unanswered);
     }
@@ -98,7 +105,16 @@ void StoreReads::read_on_loop(kv::Store::Reader& reader, OpenReads& reads) {
     if (suits_loop(open.read)) turn_bytes_ += read_from_store(reader, open);
 }
 
+void StoreReads::refuse_overdue() {
+  while (!waiting_.empty() && waiting_.front().until <= runtime_->now()) {
+    ReplyDone done = std::move(waiting_.front().open.read.done);
+    waiting_.pop_front();
+    done(refused(Errc::deadline, "long commands keep this server busy"));
+  }
+}
+
 void StoreReads::start_step() {
+  refuse_overdue();
   if (is_on_lane_ || waiting_.empty()) return;
   const auto step = std::make_shared<Step>();
   for (; !waiting_.empty() && step->reads.size() < kReadsPerStepMax; waiting_.pop_front())

@@ -62,11 +62,13 @@ class StoreReads : public std::enable_shared_from_this<StoreReads> {
   struct Waiting {
     OpenRead open = {};
     Unanswered unanswered = {};
+    Instant until = {};
   };
   struct Step;
 
   bool suits_loop(const Read& read) const;
   void read_on_loop(kv::Store::Reader& reader, OpenReads& reads);
+  void refuse_overdue();
   void start_step();
   void end_step(Step& step, const Result<void>& ran);
 
@@ -74,7 +76,7 @@ class StoreReads : public std::enable_shared_from_this<StoreReads> {
   std::shared_ptr<const kv::Store> store_;
   std::shared_ptr<EventRelay> events_;
   OnLane on_lane_;
-  std::deque<Waiting> waiting_ = {};    ///< at most one for each connection and each forwarded read
+  std::deque<Waiting> waiting_ = {};    ///< for the lane, and for a limited time
   std::vector<ByteView> batches_ = {};  ///< keeps its memory
   std::size_t turn_bytes_ = 0;
   bool is_on_lane_ = false;

@@ -77,6 +77,18 @@ TEST_F(StoreReadsTest, SlowReadsGoToTheLaneAlsoAfterAnError) {
   EXPECT_TRUE(steps.empty());
 }
 
+TEST_F(StoreReadsTest, ReadsThatNobodyAwaitsAnyMoreDoNotPileUpBehindALongOne) {
+  in_one_turn([&] {
+    add("a", false);
+    add("b", false);
+    runtime->start_timer(runtime->now() + std::chrono::seconds{4}, [&] { add("c", false); });
+  });
+  EXPECT_EQ(done, "!");
+  run_step();
+  run_step();
+  EXPECT_EQ(done, "!ac");
+}
+
 TEST_F(StoreReadsTest, AReadIsNotAnsweredFromAStateThatWasReplaced) {
   redis->reload();
   in_one_turn([&] { add("a", true); });

@@ -43,7 +43,9 @@ Writes::~Writes() {
 }
 
 void Writes::write(Write write) {
-  send({.write = std::move(write), .deadline = view_->runtime->now() + kLeaderWait});
+  send({.write = std::move(write),
+        .number = ++last_number_,
+        .deadline = view_->runtime->now() + kLeaderWait});
 }
 
 void Writes::write_own(SharedBytes batch, std::size_t commands, ReplyDone done) {
@@ -125,10 +127,12 @@ void Writes::hold(Open open, Error why) {
   Runtime& runtime = *view_->runtime;
   const Instant next = runtime.now() + retry_pause(runtime.now(), open.deadline) +
                        kHoldPerByte * static_cast<Duration::rep>(open.write.batch.size());
-  if (open.deadline <= next)
+  const auto withdrawn = withdrawn_.find(open.write.client);
+  if (open.deadline <= next || (withdrawn != withdrawn_.end() && open.number <= withdrawn->second))
     return complete_later(runtime, std::move(open.write.done), fail(std::move(why)));
-  held_.emplace(++last_held_, std::move(open));
-  runtime.start_timer(next, [weak = weak_from_this(), number = last_held_] {
+  const std::uint64_t number = open.number;
+  held_.emplace(number, std::move(open));
+  runtime.start_timer(next, [weak = weak_from_this(), number] {
     const auto self = weak.lock();
     if (self == nullptr) return;
     if (auto held = self->held_.extract(number)) self->send(std::move(held.mapped()));
@@ -143,6 +147,13 @@ void Writes::withdraw(std::uint64_t client) {
                    refused(Errc::deadline, "the write has waited for too long"));
     held_.erase(held);
   }
+  withdrawn_[client] = last_number_;
+  view_->runtime->start_timer(view_->runtime->now() + kLeaderWait,
+                              [weak = weak_from_this(), client, number = last_number_] {
+                                const auto self = weak.lock();
+                                if (self != nullptr && self->withdrawn_[client] <= number)
+                                  self->withdrawn_.erase(client);
+                              });
   // It fails only if Raft stops or is busy. The outcome of the write is then unknown.
   view_->raft->withdraw(client).then([](const Result<void>&) {});
 }

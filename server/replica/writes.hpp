@@ -35,6 +35,7 @@ class Writes : public std::enable_shared_from_this<Writes> {
  private:
   struct Open {
     Write write = {};
+    std::uint64_t number = 0;
     Instant deadline = {};
     MemoryBudget::Share share = {};
     std::unique_ptr<kv::level1::Translation> translation = {};
@@ -51,7 +52,9 @@ class Writes : public std::enable_shared_from_this<Writes> {
   std::shared_ptr<ClusterLevel> level_;
   std::shared_ptr<MemoryBudget> memory_;
   std::map<std::uint64_t, Open> held_ = {};  ///< by number; at most one for each client
-  std::uint64_t last_held_ = 0;
+  /// By client, for kLeaderWait: its writes up to this number must not follow its later ones.
+  std::map<std::uint64_t, std::uint64_t> withdrawn_ = {};
+  std::uint64_t last_number_ = 0;
   std::uint64_t last_own_client_ = std::uint64_t{1} << 63;
   std::uint64_t forwarded_ = 0;
 };
