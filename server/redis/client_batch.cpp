@@ -7,10 +7,15 @@
 
 namespace proa::server {
 
+namespace {
+bool is_slow_read(const kv::Command& row) { return row.has(kv::kReadOnly) && !row.has(kv::kFast); }
+}  // namespace
+
 void ClientBatch::add(BatchedRequest request, const kv::Command& row, kv::Context context,
                       kv::Args args, const HeldCommands::Owner& owner) {
   request.flags = row.flags;
   request.commands = request.replies = 1;
+  request.slow_reads = is_slow_read(row) ? 1 : 0;
   add_request(request);
   commands_.add(row, context, args, owner);
 }
@@ -24,6 +29,7 @@ void ClientBatch::add(BatchedRequest request, const HeldCommands& transaction,
       slow_commands_ += (own->traits & kSlow) != 0 ? kFewOwnCommands + 1 : 1;
     } else {
       ++request.replies;
+      if (is_slow_read(*step.command)) ++request.slow_reads;
     }
   }
   if (request.replies < request.commands || watched.size() > 0) seal();
@@ -46,9 +52,14 @@ ClientBatch::Part ClientBatch::next_part() const {
     const auto adding = std::ranges::find_if(open(), &BatchedRequest::adds_data);
     count = static_cast<std::size_t>(adding - open().begin());
   }
-  Part part{.requests = count};
+  Part part;
   for (const BatchedRequest& request : open().first(count)) {
+    const bool is_full = (part.is_entry || request.is_entry()) &&
+                         part.slow_reads + request.slow_reads > slow_reads_max_;
+    if (is_full && part.slow_reads > 0) break;
+    ++part.requests;
     if (request.lacks_memory) continue;
+    part.slow_reads += request.slow_reads;
     if (part.commands == 0) part.first_commands = request.replies;
     part.commands += request.replies;
     part.bytes += request.bytes;
@@ -97,6 +108,11 @@ void ClientBatch::on_out_of_memory(const Part& part) {
     request.lacks_memory = request.lacks_memory || request.adds_data() ||
                            (i < part.requests && (request.is_entry() || !is_first_time));
   }
+}
+
+void ClientBatch::on_applied(const Part& part, std::size_t reply_bytes) {
+  slow_reads_max_ =
+      reply_bytes < kBytesMax ? std::max(slow_reads_max_, 2 * part.slow_reads) : kFewSlowReads;
 }
 
 std::string_view ClientBatch::next_replies() const {

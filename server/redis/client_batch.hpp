@@ -31,8 +31,9 @@ struct BatchedRequest {
   bool lacks_memory = false;  ///< it is not sent, and gets OOM
   std::size_t first = 0;      ///< of its commands
   std::size_t commands = 0;
-  std::size_t replies = 0;   ///< that it needs; the server runs the other commands of a transaction
-  std::size_t text_end = 0;  ///< of the known replies before it
+  std::size_t replies = 0;  ///< that it needs; the server runs the other commands of a transaction
+  std::size_t slow_reads = 0;  ///< commands whose replies may be long
+  std::size_t text_end = 0;    ///< of the known replies before it
 
   bool is_entry() const { return (flags & (kv::kWrite | kv::kLogged)) != 0; }
   bool adds_data() const { return (flags & kv::kDenyOom) != 0 && !lacks_memory; }
@@ -40,8 +41,8 @@ struct BatchedRequest {
 };
 
 /// The requests that a connection has handled together, and the known replies between them. The
-/// replica mostly gets them at once. It gets them in parts if a read has answered only some, or if
-/// memory lacks.
+/// replica mostly gets them at once. It gets them in parts if a read has answered only some, if
+/// memory lacks, or if an entry would have many slow reads: it makes all its replies at once.
 class ClientBatch {
  public:
   /// Unless it has only one request. A follower sends a batch to the leader in one call.
@@ -53,6 +54,7 @@ class ClientBatch {
     std::size_t commands = 0;
     std::size_t first_commands = 0;  ///< of the first request; a read answers these at least
     std::size_t commands_to_last_write = 0;
+    std::size_t slow_reads = 0;
     std::size_t bytes = 0;
     bool is_entry = false;
     bool needs_store = false;
@@ -86,6 +88,8 @@ class ClientBatch {
   SharedBytes encode(const Part& part, std::uint64_t origin) const;
   /// Decides which requests lack memory, or makes the next part smaller.
   void on_out_of_memory(const Part& part);
+  /// Later entries, also of later batches, take more slow reads if these replies were short.
+  void on_applied(const Part& part, std::size_t reply_bytes);
 
   const BatchedRequest& front() const { return requests_[next_]; }  ///< the first open request
   std::span<const HeldCommands::Step> steps_of(const BatchedRequest& request) const {
@@ -101,6 +105,7 @@ class ClientBatch {
  private:
   /// In a transaction. One commit may answer thousands of transactions.
   static constexpr std::size_t kFewOwnCommands = 2;
+  static constexpr std::size_t kFewSlowReads = 16;
 
   void add_request(BatchedRequest request);
   std::span<const BatchedRequest> open() const { return std::span{requests_}.subspan(next_); }
@@ -114,8 +119,9 @@ class ClientBatch {
   std::unique_ptr<LateReply> later_ = {};
   std::size_t request_bytes_ = 0;
   std::size_t slow_commands_ = 0;
-  std::size_t part_requests_max_ = SIZE_MAX;  ///< less after the leader has lacked memory
-  bool has_lacked_memory_ = false;            ///< for a single request
+  std::size_t slow_reads_max_ = kFewSlowReads;  ///< of an entry with several requests
+  std::size_t part_requests_max_ = SIZE_MAX;    ///< less after the leader has lacked memory
+  bool has_lacked_memory_ = false;              ///< for a single request
   bool may_free_memory_ = false;
   bool is_sealed_ = false;
 };

@@ -74,6 +74,17 @@ TEST_F(BatchOfAClient, AsksForTheRestOfAReadOnlyWhenTheClientHasRoom) {
   EXPECT_EQ(ask(client, "").size(), 50 * 10'010U);
 }
 
+TEST_F(BatchOfAClient, HasManySlowReadsInAnEntryOnlyAfterTheirRepliesWereShort) {
+  Client& client = begin();
+  EXPECT_EQ(ask(client, repeated("DUMP k\r\n", 100) + "DEL k\r\n"),
+            repeated("$-1\r\n", 100) + ":0\r\n");
+  EXPECT_THAT(replica->read_batches, ElementsAre(100U));
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(ask(client, repeated("DUMP k\r\nDEL k\r\n", 100)), repeated("$-1\r\n:0\r\n", 100));
+  }
+  EXPECT_THAT(replica->write_batches, ElementsAre(1U, 32U, 64U, 104U, 200U));
+}
+
 TEST_F(BatchOfAClient, AsksAgainForTheLastReadsOfAnEntryIfItsRepliesWereTooLong) {
   Client& client = begin();
   const std::string too_long = "-ERR executed, but the reply is too large\r\n";
