@@ -22,7 +22,7 @@ constexpr std::size_t kClearedPerEmptyBatch = 1024;
 constexpr std::size_t kShortBatchArgumentsMax = 16;
 constexpr std::size_t kStepsPerPrefetch = 32;
 
-/// The replies of a batch may have this much text, or twice the data.
+/// The replies of a batch may have this much text, or twice the data; and as much in strings.
 constexpr std::size_t kReplyTextBytes = std::size_t{256} << 20;
 /// Beyond that, a reply may have this much.
 constexpr std::size_t kShortReplyBytes = 128;
@@ -93,7 +93,7 @@ std::optional<Replies> BatchRunner::answer(const Batch& batch, UnixTime now,
       break;
     }
     complete = RepliesMark::of(replies);
-    if (complete.text >= reply_bytes) break;
+    if (complete.text >= reply_bytes || held_bytes_ > reply_text_max_) break;
   }
   return replies;
 }
@@ -135,6 +135,8 @@ std::optional<bool> BatchRunner::has_watched_changes(const Batch& batch, UnixTim
 void BatchRunner::begin_replies(const Batch& batch, Replies& replies) {
   replies.all.reserve(batch.steps.size());
   reply_text_max_ = std::max<std::size_t>(kReplyTextBytes, 2 * databases_.bytes());
+  held_.clear();
+  held_bytes_ = 0;
   if (clock_) lap_start_ = clock_();
 }
 
@@ -170,13 +172,25 @@ BatchRunner::Outcome BatchRunner::run(const Batch& batch, std::size_t position, 
   PROA_ASSERT(!is_entry || !outcome.needs.log);  // otherwise the row lacks kWrite
   if (replies == nullptr) return outcome;
 
-  if (!reply.is_wanted()) {
+  if (!reply.is_wanted() || !may_hold(std::span{replies->bytes.inserted}.subspan(start.inserted))) {
     start.cut(*replies);
     ReplyWriter{step.context.protocol, &replies->bytes}.error(
         reply_too_long(command, reply_text_max_));
   }
   replies->close(lap());
   return outcome;
+}
+
+/// A string counts once. But each DUMP makes a new one, and so does a change of one that is held.
+bool BatchRunner::may_hold(std::span<const ReplyBytes::Inserted> strings) {
+  const bool is_full = held_bytes_ > reply_text_max_;
+  for (const ReplyBytes::Inserted& one : strings) {
+    if (held_.contains(one.bytes.data())) continue;
+    if (is_full) return false;
+    held_.insert(one.bytes.data());
+    held_bytes_ += one.bytes.size();
+  }
+  return true;
 }
 
 bool BatchRunner::has_long_key(const Command& command, Args args) {

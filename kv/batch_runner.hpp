@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <span>
 #include <vector>
 
 #include "kv/batch.hpp"
@@ -49,6 +51,7 @@ class BatchRunner {
   void begin_replies(const Batch& batch, Replies& replies);
   /// `turn` has the index, the time and the origin.
   Outcome run(const Batch& batch, std::size_t position, Keyspace::Turn turn, Replies* replies);
+  bool may_hold(std::span<const ReplyBytes::Inserted> strings);
   bool has_long_key(const Command& command, Args args);
   std::uint32_t lap();
   void add_keys(const Batch& batch, std::size_t first_step);
@@ -58,6 +61,8 @@ class BatchRunner {
   Fn<Instant()> clock_;
   Instant lap_start_ = {};
   std::size_t reply_text_max_ = 0;
+  std::set<const std::byte*> held_ = {};  ///< the long strings in the replies of this batch
+  std::size_t held_bytes_ = 0;
   Random seeds_{0};  ///< for reads
   Prefetcher prefetcher_ = {};
   std::vector<std::size_t> key_positions_ = {};

@@ -64,7 +64,7 @@ TEST(Scores, HaveTheTextOfRedis) {
       "4.9e-324 5e-324 -0 -0");
   for (std::size_t at = 0; at < pairs.size(); at += 2)
     EXPECT_EQ(parse_double(pairs[at]).transform(text_of_double), pairs[at + 1]);
-  for (const std::string& text : words_of("\"\" nan 1e400 1e-400 1e --1 +-1 0x 0xinf 1,5"))
+  for (const std::string& text : words_of("\"\" nan 1e400 1e-400 1e --1 +-1 0x 0xinf 0XINF 1,5"))
     EXPECT_EQ(parse_double(text), std::nullopt) << text;
 }
 

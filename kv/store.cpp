@@ -71,6 +71,7 @@ struct Store::State {
   void decode(std::span<const Committed> entries);
   Result<Replies> apply_batch(const Committed& entry, const Decoded& decoded, bool is_wanted);
   level1::Reply apply_old(const Committed& entry, bool is_wanted);
+  void stop_at(const Committed& entry, Error why);
   void free_returned_images();
   Figures figures() const;
 
@@ -126,10 +127,8 @@ void Store::State::decode(std::span<const Committed> entries) {
 
 Result<Replies> Store::State::apply_batch(const Committed& entry, const Decoded& decoded,
                                           bool is_wanted) {
-  if (!failure && !decoded.result && decoded.result.error().code == Errc::unsupported_protocol) {
-    failure = decoded.result.error();
-    failure->detail = "entry " + to_string(entry.index) + " of the log is " + failure->detail;
-  }
+  if (!failure && !decoded.result && decoded.result.error().code == Errc::unsupported_protocol)
+    stop_at(entry, decoded.result.error());
   if (failure) return fail(*failure);
   if (!decoded.result) return fail(decoded.result.error());
   if (!databases.log_time) databases.to_change(0).remember_deletions(previous(entry.index));
@@ -151,8 +150,13 @@ level1::Reply Store::State::apply_old(const Committed& entry, bool is_wanted) {
   expired_by_old_entries += table.expired() - expired_before;
   if (events.interest().all_keys) events.replaced_keys();
   if (reply) return *std::move(reply);
-  failure = std::move(reply).error();
+  stop_at(entry, std::move(reply).error());
   return old_entry_failed(*failure);
+}
+
+void Store::State::stop_at(const Committed& entry, Error why) {
+  why.detail = "entry " + to_string(entry.index) + " of the log is " + why.detail;
+  failure = std::move(why);
 }
 
 void Store::State::free_returned_images() {
@@ -257,7 +261,7 @@ Result<std::int64_t> Store::restore_at(ByteSource& source, UnixTime time_max, Lo
   PROA_TRY(StoredState stored, read_snapshot(source, {.time_max = time_max,
                                                       .changed_at = changed_at,
                                                       .bytes_max = capacity_ - present}));
-  if (stored.databases.bytes() > capacity_ - present) {
+  if (!stored.fits) {
     Error why = exceeds_memory(
         present == 0 ? "the snapshot" : "the snapshot together with the present data", capacity_);
     if (present > 0) why.detail += ". Or replace it by an empty server, which needs no second copy";

@@ -91,8 +91,7 @@ class Store final : public Fsm {
     };
     std::array<Database, kDatabases> databases = {};
     Database all = {};
-    std::uint64_t bytes =
-        0;  ///< an estimate of the memory that keys and values use, not deleted ones
+    std::uint64_t bytes = 0;  ///< an estimate of the memory of keys and values, not deleted ones
     /// The earliest deadline of a key or field, or a past time while memory waits to be freed. When
     /// it is due, the leader appends an entry without commands; each removes a limited number.
     std::optional<WallTime> next_deadline = {};

@@ -81,6 +81,19 @@ TEST(Store, ReplacesAReplyThatWouldNeedTooMuchMemory) {
               testing::MatchesRegex("1 -ERR not executed: .* more than 256 MiB; .* 1"));
 }
 
+TEST(Store, CountsTheLongStringsOfRepliesUnlessTheyAreTheSame) {
+  TestStore db;
+  db("SETRANGE k 16000000 x");
+  std::vector<Words> commands(40, words_of("GET k"));
+  EXPECT_EQ(db.run(commands).bytes.inserted.size(), 40U);
+  for (std::size_t at = 0; at < commands.size(); at += 2)
+    commands[at] = words_of("SETRANGE k 0 y");
+  const Replies replies = db.run(commands);
+  EXPECT_EQ(replies.bytes.inserted.size(), 17U);
+  EXPECT_EQ(shown(replies.text_of(38)), "16000001");
+  EXPECT_THAT(shown(replies.text_of(39)), HasSubstr("more than 256 MiB"));
+}
+
 TEST(StoreRead, EndsAtItsBytesButNotInsideATransaction) {
   TestStore db;
   const SharedBytes batch = batch_of_lines({"GET a &", "GET b", "GET c"});
@@ -122,6 +135,21 @@ TEST(Store, FreesTheMemoryOfDeletedKeysWithTheNextEntries) {
     for (; db.store.figures().next_deadline && entries < 100; ++entries)
       db.as_entry(batch_of_lines({}));
     EXPECT_THAT(entries, testing::AllOf(testing::Gt(0), testing::Lt(100))) << removal;
+  }
+}
+
+TEST(Store, FreesFlushedKeysWhileAnyDatabaseIsFilled) {
+  Words many = {"MSET"};
+  for (int number = 0; number < 2000; ++number)
+    many.push_back(std::to_string(number));
+  TestStore db;
+  db(many);
+  for (const int database : {0, 3, 1}) {
+    db("FLUSHALL");
+    EXPECT_TRUE(db.store.figures().next_deadline);
+    db.context.database = static_cast<std::uint8_t>(database);
+    db(many);
+    EXPECT_FALSE(db.store.figures().next_deadline) << database;
   }
 }
 
@@ -180,6 +208,12 @@ TEST(Store, StopsAtAnEntryOfANewerVersionAndReportsThatOnce) {
   EXPECT_THAT(reasons.front().detail, HasSubstr("entry 7"));
 }
 
+TEST(Store, NamesTheOldEntryAtWhichItStops) {
+  Store store;
+  apply_entry<level1::Reply>(store, view_of("\2\x7f"), 7);
+  EXPECT_THAT(store.failure().value().detail, StartsWith("entry 7 of the log is command 127"));
+}
+
 TEST(Store, RefusesADamagedEntryAndRunsTheNextOne) {
   Store store;
   EXPECT_EQ(apply_entry(store, view_of("\3\2")).error().code, Errc::corrupt);
@@ -228,6 +262,19 @@ TEST_F(SmallStore, RefusesASnapshotThatDoesNotFitAndAllOlderOnes) {
   EXPECT_EQ(restore_with({"a", "b", "c"}).error().code, Errc::invalid_config);
   EXPECT_THAT(why, StartsWith("the snapshot needs more"));
   EXPECT_FALSE(restore_with({}));
+}
+
+TEST(Store, StopsInsideAValueOfASnapshotThatDoesNotFit) {
+  const std::string text(5000, 'x');
+  for (const char* const line : {"APPEND k", "RPUSH k", "SADD k", "ZADD k 1", "XADD k * f"}) {
+    TestStore db;
+    for (int number = 0; number < 120; ++number)
+      db(line + (" " + text + std::to_string(number)));
+    Store small{{.capacity = 100'000}};
+    // It would report the early end if it read that far.
+    const Result<void> restored = restore_from(small, snapshot_of(db.store).substr(0, 300'000));
+    EXPECT_THAT(restored.error().detail, StartsWith("the snapshot needs more")) << line;
+  }
 }
 
 TEST_F(SmallStore, CountsItsPresentDataDuringARestore) {

@@ -80,6 +80,17 @@ TEST(WatchedKeys, StopATransactionIfTheyOrTheirFieldsExpire) {
   }
 }
 
+TEST(WatchedKeys, StopATransactionAlsoBeforeTheirExpiredFieldIsRemoved) {
+  WatchingStore db;
+  for (int key = 0; key < 300; ++key)
+    db.run_lines("HSET " + std::to_string(key) + " a 1 b 2,HPEXPIRE " + std::to_string(key) +
+                 " 4 FIELDS 1 a");
+  db.run_lines("HSET k a 1 b 2,HPEXPIRE k 5 FIELDS 1 a");
+  db.watch();
+  db.pass(5);
+  EXPECT_FALSE(db.executes());
+}
+
 // The memory of an expired key is freed later, which is no change.
 TEST(WatchedKeys, MayHaveExpiredBefore) {
   WatchingStore db;

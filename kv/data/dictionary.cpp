@@ -148,6 +148,7 @@ Result<Dictionary> Dictionary::load(PieceSource& source, std::uint16_t small_max
     previous = head.text();
     PROA_TRY(const std::string_view value, source.next());
     loaded.items_.push_back(head.text(), value);
+    PROA_TRY(source.expect_room(loaded.bytes()));
   }
   return loaded;
 }

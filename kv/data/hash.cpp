@@ -78,6 +78,7 @@ Result<Hash> Hash::load(PieceSource& source) {
     if (entry.value.size() <= kFieldDeadlineBytes || field_of(entry).deadline > kDeadlineMax)
       return fail(Errc::corrupt, "a field of a hash has an invalid deadline");
     hash.add_deadline(field_of(entry));
+    PROA_TRY(source.expect_room(hash.bytes()));
   }
   return hash;
 }

@@ -24,6 +24,7 @@ Result<List> List::load(PieceSource& source) {
   for (std::uint64_t i = 0; i < count; ++i) {
     PROA_TRY(const std::string_view element, source.next());
     list.push_back(element);
+    PROA_TRY(source.expect_room(list.bytes()));
   }
   return list;
 }

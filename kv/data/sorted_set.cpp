@@ -83,6 +83,7 @@ Result<SortedSet> SortedSet::load(PieceSource& source) {
                                  : set.scores_.add(member, item.substr(0, kScoreBytes));
     if (!fits) return fail(Errc::corrupt, "a sorted set repeats a member or exceeds its form");
     set.items_.push_back(item);
+    PROA_TRY(source.expect_room(set.bytes()));
   }
   return set;
 }
@@ -147,6 +148,11 @@ bool SortedSet::erase(std::string_view member) {
 
 void SortedSet::erase(std::uint64_t first, std::uint64_t count, Garbage& garbage) {
   if (count == size()) return std::exchange(*this, {}).discard(garbage);
+  if (!is_small() && count > size() / 2) {
+    items_.erase(first, count, garbage);
+    std::exchange(scores_, Dictionary{0}).discard(garbage);
+    return fill_scores();
+  }
   if (!is_small()) {
     for (Cursor item = at(first); item.rank() < first + count; item.next()) {
       scores_.erase((*item).member);

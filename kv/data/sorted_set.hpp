@@ -67,6 +67,7 @@ class SortedSet {
   /// `place` is that of `member`, and the set has not changed since.
   void set_at(const Place& place, std::string_view member, double score);
   bool erase(std::string_view member);
+  /// Its time grows with the erased or the remaining elements, whichever are fewer.
   void erase(std::uint64_t first, std::uint64_t count, Garbage& garbage);
 
  private:

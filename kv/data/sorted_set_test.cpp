@@ -64,9 +64,10 @@ TEST(SortedSet, BehavesLikeAMapAndLeavesItsCopiesAlone) {
       EXPECT_EQ(adds ? set.add(member, score) : set.erase(member),
                 adds ? model.insert_or_assign(member, score).second : model.erase(member) == 1);
     }
-    for (std::uint64_t i = 0; i < round; ++i)
+    const std::uint64_t erased = round % 5 == 0 ? set.size() - 12 : round;
+    for (std::uint64_t i = 0; i < erased; ++i)
       model.erase(std::string((*set.at(9 + i)).member));
-    set.erase(9, round, garbage);
+    set.erase(9, erased, garbage);
     expect_scores(copy, copied);
     expect_scores(set, model);
     SortedSetPieces pieces;

@@ -142,6 +142,7 @@ Result<Stream> Stream::load(PieceSource& source) {
       return fail(Errc::corrupt, "invalid entry of a stream");
     }
     stream.append({stored.id, names, stored.values});
+    PROA_TRY(source.expect_room(stream.bytes()));
   }
   PROA_TRY(const std::string_view piece, source.next());
   StreamItemReader reader{piece};

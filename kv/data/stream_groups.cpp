@@ -159,6 +159,7 @@ Result<void> load_pending_entries(PieceSource& source, StreamGroups& groups,
       return fail(Errc::corrupt, "invalid pending entry of a stream");
     }
     groups.put(group, entry);
+    PROA_TRY(source.expect_room(groups.bytes()));
   }
   if (groups.pending(group) != count) return fail(Errc::corrupt, "an entry is pending twice");
   return {};

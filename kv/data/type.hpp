@@ -47,6 +47,8 @@ class PieceSource {
   virtual ~PieceSource() = default;
   virtual Result<std::string_view> next() = 0;  ///< valid until the next call
   virtual Result<std::uint64_t> next_number() = 0;
+  /// Fails if the memory does not suffice for a collection that has grown to `bytes`.
+  virtual Result<void> expect_room(std::uint64_t /*bytes*/) { return {}; }
 };
 
 }  // namespace proa::kv

@@ -8,6 +8,16 @@ Databases::Databases() {
     table.remember_deletions(LogIndex{});
 }
 
+void Databases::tidy() {
+  for (Table& table : used()) {
+    const std::size_t keys = table.tidy();
+    if (keys == 0) continue;
+    for (Table& other : used()) {
+      if (&other != &table) other.free_cleared(keys);
+    }
+  }
+}
+
 std::uint64_t Databases::bytes() const {
   std::uint64_t sum = 0;
   for (const Table& table : used())

@@ -42,6 +42,7 @@ class Databases : public StoreFacts {
   std::span<Table> used() { return std::span{tables_}.first(used_); }
   std::span<const Table> used() const { return std::span{tables_}.first(used_); }
 
+  void tidy();  ///< see Table::tidy
   std::uint64_t bytes() const;
   DatabasesImage image() const;
 

@@ -36,8 +36,7 @@ void Keyspace::begin(const Turn& turn) {
 Keyspace::Needs Keyspace::end() {
   if (!turn_.may_change) return needs_;
   close_all();
-  for (Table& one : databases_.used())
-    one.tidy();
+  databases_.tidy();
   return needs_;
 }
 

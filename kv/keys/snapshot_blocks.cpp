@@ -145,4 +145,10 @@ Result<std::string> SnapshotBlockReader::take(std::size_t bytes) {
   return all;
 }
 
+Result<void> SnapshotBlockReader::expect_room(std::uint64_t bytes) {
+  if (bytes <= room_) return {};
+  has_lacked_room_ = true;
+  return fail(Errc::invalid_config, "a value of the snapshot does not fit into the memory");
+}
+
 }  // namespace proa::kv

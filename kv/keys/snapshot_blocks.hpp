@@ -52,6 +52,10 @@ class SnapshotBlockReader final : public PieceSource {
   Result<std::string_view> raw(std::size_t bytes);  ///< valid until the next call
   Result<std::string> take(std::size_t bytes);
 
+  void set_room(std::uint64_t bytes) { room_ = bytes; }  ///< of memory, for the next record
+  Result<void> expect_room(std::uint64_t bytes) override;
+  bool has_lacked_room() const { return has_lacked_room_; }
+
  private:
   Result<void> read_block();
   Result<void> expect_more();
@@ -61,6 +65,8 @@ class SnapshotBlockReader final : public PieceSource {
   std::vector<std::byte> block_ = {};
   std::string_view rest_ = {};  ///< of `block_`
   std::string joined_ = {};     ///< a piece that lies in several blocks
+  std::uint64_t room_ = UINT64_MAX;
+  bool has_lacked_room_ = false;
   bool has_ended_ = false;
 };
 

@@ -177,6 +177,7 @@ class SnapshotLoader {
     const std::size_t bytes_max = state_.databases.has_batches ? kStringBytesMax : kValueBytesMax;
     PROA_TRY(const std::uint64_t bytes, read_number(bytes_max));
     if (bytes > Record::kShortTextBytesMax) {
+      PROA_TRY(from_.expect_room(bytes));
       PROA_TRY(std::string text, from_.take(bytes));
       return Record::make(name_, Value{SharedBytes::take(std::move(text))}, deadline);
     }
@@ -257,8 +258,11 @@ Result<StoredState> read_snapshot(ByteSource& source, const ReadingOptions& opti
   while (true) {
     PROA_TRY(const bool has_ended, from.at_end());
     if (has_ended) break;
-    PROA_TRY(loader.read_record());
-    if (state.databases.bytes() > options.bytes_max) return state;
+    from.set_room(options.bytes_max - state.databases.bytes());
+    Result<void> read = loader.read_record();
+    state.fits = !from.has_lacked_room() && state.databases.bytes() <= options.bytes_max;
+    if (!state.fits) return state;
+    PROA_TRY(std::move(read));
   }
   std::uint64_t keys = 0;
   for (Table& table : state.databases.used()) {

@@ -41,14 +41,14 @@ namespace proa::kv {
 struct StoredState {
   Databases databases = {};
   std::int64_t milliseconds_back = 0;  ///< by which read_snapshot has moved the times
+  bool fits = true;  ///< false: it is incomplete, since it exceeds ReadingOptions::bytes_max
 };
 
 struct ReadingOptions {
   /// If the time of the log is after it, that time and all deadlines move back by the difference.
   UnixTime time_max = kClockMax;
-  LogIndex changed_at = {};  ///< see Store::restore_at
-  /// Once Databases::bytes exceeds it, the incomplete state is returned.
-  std::uint64_t bytes_max = UINT64_MAX;
+  LogIndex changed_at = {};              ///< see Store::restore_at
+  std::uint64_t bytes_max = UINT64_MAX;  ///< for Databases::bytes
 };
 
 Result<void> write_snapshot(const DatabasesImage& image, SnapshotSink& sink);

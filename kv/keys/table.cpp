@@ -196,13 +196,15 @@ void Table::swap_keys(Table& other, LogIndex index) {
   }
 }
 
-void Table::free_replaced() {
+std::size_t Table::free_replaced() {
   for (Shared<Record>& record : replaced_)
     cleared_.add(std::move(record));
   replaced_.clear();
   if (replaced_.capacity() > kReplacedCapacityMax) replaced_.shrink_to_fit();
-  const std::uint64_t keys = std::exchange(added_bytes_, 0) / kAddedBytesPerClearedKey;
-  free_cleared(static_cast<std::size_t>(std::min(keys, kClearedKeysPerCommandMax)));
+  const auto keys = static_cast<std::size_t>(std::min(
+      std::exchange(added_bytes_, 0) / kAddedBytesPerClearedKey, kClearedKeysPerCommandMax));
+  free_cleared(keys);
+  return keys;
 }
 
 UnixTime Table::next_deadline() const {
@@ -246,7 +248,11 @@ std::int64_t Table::version_of(KeyView key, UnixTime now) const {
 
 bool Table::is_unchanged(KeyView key, std::int64_t version, UnixTime now) const {
   const Record* const record = find(key);
-  if (record != nullptr && !record->has_expired(now)) return version == version_of(key, now);
+  if (record != nullptr && !record->has_expired(now)) {
+    // A field that waits for its removal may have expired after WATCH.
+    const UnixTime of_field = record->first_field_deadline();
+    return version == version_of(key, now) && (of_field == UnixTime{} || of_field > now);
+  }
   const bool has_existed = version > 0;
   if (has_existed) return false;
   const LogIndex watched_at{0 - static_cast<std::uint64_t>(version)};

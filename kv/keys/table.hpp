@@ -71,10 +71,9 @@ class Table {
   void end_load();
 
   /// Call it after each command. It frees replaced records, and more cleared memory than the
-  /// command has added: the memory of a table that is filled again must not double.
-  void tidy() {
-    if (!replaced_.empty() || added_bytes_ > 0) free_replaced();
-  }
+  /// command has added: the memory of a table that is filled again must not double. Returns the
+  /// number for free_cleared of other tables, whose keys the new ones may succeed.
+  std::size_t tidy() { return replaced_.empty() && added_bytes_ == 0 ? 0 : free_replaced(); }
   void free_cleared(std::size_t keys) {
     if (!cleared_.empty()) cleared_.free(keys);
   }
@@ -99,8 +98,7 @@ class Table {
   bool remembers_deletions() const { return deleted_.is_on(); }
   void add_deleted(DeletedKeys::Key key);
   void set_swapped_at(LogIndex index) { swapped_at_ = index; }
-  LogIndex last_change() const { return last_change_; }  ///< of all keys
-  /// For WATCH: when the key was changed, or minus last_change() if it is absent at `now`.
+  /// For WATCH: when the key was changed; if it is absent at `now`, minus the last change of any.
   std::int64_t version_of(KeyView key, UnixTime now) const;
   bool is_unchanged(KeyView key, std::int64_t version, UnixTime now) const;
 
@@ -110,7 +108,7 @@ class Table {
   Record& install(std::uint32_t hash, Shared<Record>* place, Shared<Record> record);
   Record& stamp(Record& record, LogIndex index);
   void count_bytes(std::uint64_t before, std::uint64_t after);
-  void free_replaced();
+  std::size_t free_replaced();
 
   Shards shards_ = {};
   std::uint64_t size_ = 0;
