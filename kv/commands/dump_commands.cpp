@@ -5,6 +5,7 @@
 #include "kv/commands/call.hpp"
 #include "kv/commands/deadline_options.hpp"
 #include "kv/commands/families.hpp"
+#include "kv/commands/key_transfer.hpp"
 #include "kv/rdb/dump.hpp"
 
 namespace proa::kv {
@@ -78,8 +79,9 @@ void restore_key(Call& call) {
   if ((*time > 0 && *deadline <= now) || (hash != nullptr && hash->has_expired(now))) {
     if (call.keys.erase(key)) call.keys.changed(key, EventClass::generic, "del");
   } else {
-    call.keys.put(key, std::move(*value), *deadline);
-    call.keys.changed(key, EventClass::generic, "restore");
+    KeyTransfer transfer{std::move(*value), *deadline};
+    transfer.put(call.keys, key);
+    transfer.announce(call.keys, key, "restore");
   }
   call.reply.ok();
 }

@@ -1,9 +1,11 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
 #include "kv/commands/test_support.hpp"
+#include "kv/rdb/test_support.hpp"
 
 namespace proa::kv {
 namespace {
@@ -50,6 +52,29 @@ TEST_F(DumpCommands, RestoreFollowsItsOptions) {
   EXPECT_EQ(restore("b 1 ABSTTL REPLACE"), "OK");
   EXPECT_EQ(store_("EXISTS b"), "0");
   EXPECT_EQ(store_.take_events(), "restore:b restore:b del:b");
+}
+
+TEST_F(DumpCommands, RestoreTellsOfTheReplacedValueLast) {
+  store_("SET a v");
+  store_("HSET b f v");
+  dump("a");
+  store_("CONFIG SET notify-keyspace-events EAnoc");
+  store_.take_events();
+  EXPECT_EQ(restore("b 0 REPLACE"), "OK");
+  EXPECT_EQ(store_.take_events(), "new:b restore:b overwritten:b type_changed:b");
+}
+
+TEST_F(DumpCommands, AChecksumOfZeroStandsForNone) {
+  store_("SET a v");
+  dump("a");
+  dump_.replace(dump_.size() - 8, 8, 8, '\0');
+  EXPECT_EQ(restore("b 0"), "OK");
+}
+
+TEST_F(DumpCommands, AGroupOfRedis6GetsItsCountOfReadEntries) {
+  dump_ = std::ranges::find(rdb::kSamples, "XPENDING k g", &rdb::Sample::command)->dump();
+  EXPECT_EQ(restore("k 0"), "OK");
+  EXPECT_TRUE(store_("XINFO GROUPS k").contains("'entries-read' 1 "));
 }
 
 TEST_F(DumpCommands, ExpiredFieldsDoNotComeBack) {

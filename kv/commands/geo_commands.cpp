@@ -369,7 +369,7 @@ constexpr auto kGeoCommands = std::to_array<Command>({
      .access = "RO access",
      .group = Group::geo,
      .since = "6.2.0",
-     .syntax = "key:key from{member=FROMMEMBER fromlonlat=FROMLONLAT(longitude:double "
+     .syntax = "key:key from{member:string=FROMMEMBER fromlonlat=FROMLONLAT(longitude:double "
                "latitude:double)} by{circle(radius:double=BYRADIUS unit{m=M km=KM ft=FT mi=MI}) "
                "box(width:double=BYBOX height:double unit{m=M km=KM ft=FT mi=MI})} order?{asc=ASC "
                "desc=DESC} count-block?(count:integer=COUNT any=ANY?) withcoord=WITHCOORD? "
@@ -383,11 +383,11 @@ constexpr auto kGeoCommands = std::to_array<Command>({
      .access = "OW update; RO access",
      .group = Group::geo,
      .since = "6.2.0",
-     .syntax =
-         "destination:key source:key from{member=FROMMEMBER fromlonlat=FROMLONLAT(longitude:double "
-         "latitude:double)} by{circle(radius:double=BYRADIUS unit{m=M km=KM ft=FT mi=MI}) "
-         "box(width:double=BYBOX height:double unit{m=M km=KM ft=FT mi=MI})} order?{asc=ASC "
-         "desc=DESC} count-block?(count:integer=COUNT any=ANY?) storedist=STOREDIST?",
+     .syntax = "destination:key source:key from{member:string=FROMMEMBER "
+               "fromlonlat=FROMLONLAT(longitude:double "
+               "latitude:double)} by{circle(radius:double=BYRADIUS unit{m=M km=KM ft=FT mi=MI}) "
+               "box(width:double=BYBOX height:double unit{m=M km=KM ft=FT mi=MI})} order?{asc=ASC "
+               "desc=DESC} count-block?(count:integer=COUNT any=ANY?) storedist=STOREDIST?",
      .summary = "Stores the places in a circle or a box as a sorted set.",
      .run = geosearch},
     {.name = "georadius",

@@ -137,6 +137,7 @@ TEST_F(HashCommands, SetAndGetTogetherWithDeadlines) {
       {"HGETEX h FIELDS 1 b", "['5']"},
       {"HPTTL h FIELDS 2 a b", "[-1 7]"},
       {"HGETEX h FIELDS 1 a EX", "-ERR missing expire time"},
+      {"HGETEX h EX 1 FIELDS", "-ERR wrong number of arguments for 'hgetex' command"},
       {"HGETEX h EXAT 1 FIELDS 2 a a", "['3' nil]", "hdel:h"},
       {"HSETEX h PXAT 0 FIELDS 1 b 1", "1", "hset:h hdel:h"},
       {"HGETDEL h FIELDS 2 b c", "[nil '4']", "hdel:h del:h"},

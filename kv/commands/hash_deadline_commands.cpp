@@ -46,7 +46,11 @@ std::optional<Args> parse_plain_fields(const Call& call) {
 /// The words of `FIELDS count word...` at `at`, with `width` words for each field.
 std::optional<Args> parse_field_list(const Call& call, std::size_t at, std::size_t width,
                                      std::string_view wrong_count) {
-  const auto count = at + 1 < call.args.size() ? parse_integer(call.args[at + 1]).value_or(0) : 0;
+  if (at + 1 == call.args.size()) {
+    call.wrong_arity();
+    return std::nullopt;
+  }
+  const auto count = parse_integer(call.args[at + 1]).value_or(0);
   if (count < 1 || count > INT32_MAX) return refuse_fields(call, wrong_count);
   const Args rest = call.args.subspan(at + 2);
   if (static_cast<std::uint64_t>(count) > rest.size() / width)

@@ -4,6 +4,7 @@
 
 #include "kv/commands/call.hpp"
 #include "kv/commands/families.hpp"
+#include "kv/commands/key_transfer.hpp"
 #include "kv/integer.hpp"
 #include "kv/limits.hpp"
 
@@ -34,34 +35,6 @@ void type_of_key(Call& call) {
   const Record* const record = call.keys.peek(call.args[1]);
   call.reply.simple(record == nullptr ? "none" : name_of(record->type()));
 }
-
-/// A value on its way to another key. Redis deletes that key first, so it counts as new, and tells
-/// of the old value last.
-class KeyTransfer {
- public:
-  explicit KeyTransfer(const Record& source)
-      : value_(source.value()), type_(source.type()), deadline_(source.deadline()) {}
-
-  void put(Keyspace& keys, std::string_view key) {
-    if (const Record* const old = keys.peek(key)) {
-      replaced_ = old->type();
-      keys.erase(key);
-    }
-    keys.put(key, std::move(value_), deadline_);
-  }
-  void announce(Keyspace& keys, std::string_view key, std::string_view event) const {
-    keys.changed(key, EventClass::generic, event);
-    if (!replaced_) return;
-    keys.notify(key, EventClass::overwritten, "overwritten");
-    if (*replaced_ != type_) keys.notify(key, EventClass::type_changed, "type_changed");
-  }
-
- private:
-  Value value_;
-  Type type_;
-  UnixTime deadline_;
-  std::optional<Type> replaced_ = {};
-};
 
 void give_new_name(const Call& call, const Record& source) {
   KeyTransfer transfer{source};

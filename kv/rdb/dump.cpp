@@ -61,8 +61,8 @@ Result<Value> value_of_dump(std::string_view dump) {
   const ByteView checked = view_of(dump).first(dump.size() - kDumpChecksumBytes);
   const auto version = from_little_endian<std::uint16_t>(checked.last(kDumpVersionBytes).data());
   const std::uint64_t checksum = from_little_endian(view_of(dump).last(kDumpChecksumBytes));
-  if (!rdb::is_known_version(version) || checksum != rdb::checksum_of(checked))
-    return rdb::damaged(kWrongFraming);
+  const bool is_intact = checksum == 0 || checksum == rdb::checksum_of(checked);  // 0: it has none
+  if (!rdb::is_known_version(version) || !is_intact) return rdb::damaged(kWrongFraming);
 
   const std::string_view body = dump.substr(0, checked.size() - kDumpVersionBytes);
   if (body.empty()) return rdb::damaged(kWrongValue);

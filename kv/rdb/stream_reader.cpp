@@ -156,6 +156,14 @@ class StreamReader {
     return {};
   }
 
+  /// For a stream without a history. Redis trusts the count only at the ends.
+  std::int64_t entries_up_to(StreamId last) const {
+    const auto size = static_cast<std::int64_t>(stream_.size());
+    if (size == 0 || last == stream_.history.last_id) return size;
+    if (last > stream_.first_id()) return StreamGroup::kUnknown;
+    return last == stream_.first_id() ? 1 : 0;
+  }
+
   Result<void> group() {
     PROA_TRY(const std::string name, from_.string());
     if (stream_.groups.find(name)) return damaged("a group comes twice");
@@ -165,6 +173,8 @@ class StreamReader {
       PROA_TRY(const std::uint64_t entries_read, from_.length());
       read.entries_read = static_cast<std::int64_t>(entries_read);
       if (read.entries_read < StreamGroup::kUnknown) return damaged("a count is negative");
+    } else {
+      read.entries_read = entries_up_to(read.last_delivered);
     }
     stream_.groups.put(read);
 

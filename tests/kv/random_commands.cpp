@@ -111,8 +111,10 @@ void RandomCommands::add(const std::vector<SyntaxPart>& parts, Words& words) {
     if (part.is_repeated && counted > 0) times = counted;
     if (part.is_repeated && streams_ > 0) times = streams_;
     if (part.is_repeated && part.type == "key" && row_->group == Group::stream) streams_ = times;
-    for (; times > 0; --times)
+    for (; times > 0; --times) {
       add_once(part, words);
+      if (times > 1 && part.token == "GET") words.emplace_back(part.token);
+    }
   }
 }
 
