@@ -270,11 +270,9 @@ void getrange(Call& call) {
   const std::size_t begin = from_start(*first);
   const std::size_t end = std::min(from_start(*last) + 1, text.size());
   if ((*first < 0 && *first > *last) || begin >= end) return call.reply.bulk("");
-  // A reply that shares the string makes the next SETRANGE copy all of it.
-  constexpr std::size_t kCopiedFraction = 16;
-  if (end - begin < std::max(ReplyBytes::kSharedBytesMin, text.size() / kCopiedFraction))
-    return call.reply.bulk(text.substr(begin, end - begin));
-  call.reply.bulk((*record)->shared_text().slice(begin, end - begin));
+  // A shared part would keep the whole string in memory, and make the next SETRANGE copy it.
+  if (end - begin == text.size()) return reply_string(call, *record);
+  call.reply.bulk(text.substr(begin, end - begin));
 }
 
 constexpr auto kStringCommands = std::to_array<Command>({
