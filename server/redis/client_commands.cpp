@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <string>
 
 #include "kv/integer.hpp"
@@ -35,11 +36,13 @@ struct KillFilter {
   std::optional<std::string_view> address = {};
   std::optional<std::string_view> local_address = {};
   std::optional<std::string_view> type = {};
+  std::int64_t seconds_min = 0;  ///< of its age
   bool skips_me = true;
 
   bool fits(const Session& client, const Session& me) const {
-    return (!type || has_type(client, *type)) && (!id || client.id == *id) &&
-           (!address || client.remote == *address) &&
+    const Duration age = me.server->runtime->now() - client.began_at;
+    return age / std::chrono::seconds{1} >= seconds_min && (!type || has_type(client, *type)) &&
+           (!id || client.id == *id) && (!address || client.remote == *address) &&
            (!local_address || client.server->address == *local_address) &&
            !(skips_me && client.id == me.id);
   }
@@ -51,6 +54,11 @@ std::string take_kill_option(std::string_view name, std::string_view value, Kill
     const auto id = kv::parse_integer(value);
     if (!id || *id < 1) return "ERR client-id should be greater than 0";
     into.id = static_cast<std::uint64_t>(*id);
+  } else if (equal_ignoring_case(name, "MAXAGE")) {
+    const auto seconds = kv::parse_integer(value);
+    if (!seconds) return "ERR maxage is not an integer or out of range";
+    if (*seconds < 1) return "ERR maxage should be greater than 0";
+    into.seconds_min = *seconds;
   } else if (equal_ignoring_case(name, "TYPE")) {
     if (!is_client_type(value)) return unknown_type_text(value);
     into.type = value;
@@ -257,12 +265,11 @@ constexpr auto kClientCommands = std::to_array<ServerCommand>({
       .flags = kForAdmins,
       .group = kv::Group::connection,
       .since = "2.4.0",
-      .syntax = "filter{ip:port:string new-format*{client-id:integer=ID? "
-                "normal_master_slave_pubsub=TYPE?{normal=NORMAL master=MASTER slave=SLAVE "
-                "replica=REPLICA pubsub=PUBSUB} username:string=USER? ip:port:string=ADDR? "
-                "ip:port:string=LADDR? yes/no:string=SKIPME?}}",
-      .summary =
-          "Ends the connection of an address, or those that fit ID, ADDR, LADDR, TYPE and USER."},
+      .syntax = "filter{old-format new-format*{client-id:integer=ID? "
+                "client-type=TYPE?{normal=NORMAL master=MASTER slave=SLAVE replica=REPLICA "
+                "pubsub=PUBSUB} username:string=USER? addr:string=ADDR? laddr:string=LADDR? "
+                "skipme=SKIPME?{yes=YES no=NO} maxage:integer=MAXAGE?}}",
+      .summary = "Ends the connection of an address, or those that fit all filters."},
      client_kill,
      kSlow},
     {{.name = "client|list",
@@ -270,7 +277,7 @@ constexpr auto kClientCommands = std::to_array<ServerCommand>({
       .flags = kForAdmins,
       .group = kv::Group::connection,
       .since = "2.4.0",
-      .syntax = "normal_master_replica_pubsub=TYPE?{normal=NORMAL master=MASTER replica=REPLICA "
+      .syntax = "client-type=TYPE?{normal=NORMAL master=MASTER replica=REPLICA "
                 "pubsub=PUBSUB} id=ID?(client-id:integer*)",
       .summary = "Describes all connections, or those of TYPE or ID.",
       .tips = "nondeterministic_output"},
@@ -296,7 +303,7 @@ constexpr auto kClientCommands = std::to_array<ServerCommand>({
       .arity = -3,
       .flags = kForAdmins,
       .group = kv::Group::connection,
-      .since = "2.9.50",
+      .since = "3.0.0",
       .syntax = "timeout:integer mode?{write=WRITE all=ALL}",
       .summary = "Delays all commands, or only WRITE commands."},
      client_pause,
@@ -306,7 +313,7 @@ constexpr auto kClientCommands = std::to_array<ServerCommand>({
       .flags = kAnyTime | kv::kNoScript,
       .group = kv::Group::connection,
       .since = "3.2.0",
-      .syntax = "on_off_skip{on=ON off=OFF skip=SKIP}",
+      .syntax = "action{on=ON off=OFF skip=SKIP}",
       .summary = "Chooses whether replies are sent: ON, OFF, SKIP."},
      client_reply},
     {{.name = "client|setinfo",
@@ -314,7 +321,7 @@ constexpr auto kClientCommands = std::to_array<ServerCommand>({
       .flags = kAnyTime | kv::kNoScript,
       .group = kv::Group::connection,
       .since = "7.2.0",
-      .syntax = "attribute{libname:string=LIB-NAME libver:string=LIB-VER}",
+      .syntax = "attr{libname:string=LIB-NAME libver:string=LIB-VER}",
       .summary = "Stores the name or version of the library.",
       .tips = "request_policy:all_nodes response_policy:all_succeeded"},
      client_setinfo},

@@ -69,6 +69,8 @@ TEST_F(ClientCommands, KillRefusesWrongOptions) {
   start();
   Client& client = connect();
   EXPECT_EQ(ask(client, "CLIENT KILL ID x\r\n"), "-ERR client-id should be greater than 0\r\n");
+  EXPECT_EQ(ask(client, "CLIENT KILL MAXAGE 99 SKIPME no\r\nCLIENT KILL MAXAGE 0\r\n"),
+            ":0\r\n-ERR maxage should be greater than 0\r\n");
   EXPECT_EQ(ask(client, "CLIENT KILL TYPE x\r\n"), "-ERR Unknown client type 'x'\r\n");
   EXPECT_EQ(ask(client, "CLIENT KILL USER other\r\n"), "-ERR No such user 'other'\r\n");
   EXPECT_EQ(ask(client, "CLIENT KILL ID 9 SKIPME maybe\r\n"), "-ERR syntax error\r\n");

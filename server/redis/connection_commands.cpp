@@ -163,7 +163,7 @@ constexpr auto kConnectionCommands = std::to_array<ServerCommand>({
       .flags = kAnyTime | kv::kNoScript | kv::kFast | kv::kNoAuth | kv::kAllowBusy,
       .group = kv::Group::connection,
       .since = "6.0.0",
-      .syntax = "arguments?(protover:integer username_password=AUTH?(username password) "
+      .syntax = "arguments?(protover:integer auth=AUTH?(username password) "
                 "clientname:string=SETNAME?)",
       .summary = "Chooses the protocol of the connection."},
      hello},
