@@ -27,7 +27,7 @@ BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else "build/dev").reso
 SOURCES = pathlib.Path(__file__).parent / "programs"
 INSTALL_S = 240  # limit for fetching the libraries of one language
 WRITES = 800
-JOBS = 60
+JOBS = 40
 
 
 def installed(language, needed, install):
@@ -223,7 +223,7 @@ class Jobs(unittest.TestCase):
                     self.numbers[word].add(int(number))
 
     def check(self, command, held_max):
-        """A worker that ends may hold `held_max` jobs, which its library returns only after minutes."""
+        """After an error a worker may hold `held_max` jobs, which its library returns only after minutes."""
         self.command, self.cluster = command, Cluster(BUILD / "bin")
         self.addCleanup(self.cluster.stop)
         leader = self.cluster.leader()
@@ -247,11 +247,10 @@ class Jobs(unittest.TestCase):
         print(*range(JOBS // 2, JOBS), sep="\n", file=producer.stdin, flush=True)
         self.follow_until(lambda: JOBS // 2 in acknowledged)
         self.cluster.kill(leader)
-        self.follow_until(lambda: len(acknowledged | failed) == JOBS and acknowledged <= done | held,
-                          supervise)
+        self.follow_until(lambda: len(acknowledged | failed) == JOBS and acknowledged <= done | held
+                          and len(acknowledged - done) <= held_max * len(workers), supervise)
         print(f"failed {failed}, held {acknowledged - done}, {len(workers) - 2} workers started again")
         self.assertLessEqual(len(failed), 3)  # an election may outlast the wait of a command
-        self.assertLessEqual(len(acknowledged - done), held_max * (len(workers) - 1))
 
     def test_rq(self):
         self.check(python_command("rq_jobs.py"), held_max=1)

@@ -20,7 +20,7 @@ async def produce(settings: RedisSettings) -> None:
     pool = await create_pool(settings)
     for number in map(int, sys.stdin):
         try:
-            await pool.enqueue_job("job", number)
+            await pool.enqueue_job("job", number, _job_id=str(number))
             print("acknowledged", number, flush=True)
         except RedisError as error:
             print("failed", number, error, flush=True)
@@ -34,9 +34,9 @@ async def work(settings: RedisSettings) -> None:
 async def held(settings: RedisSettings) -> None:
     """arq runs the jobs of a worker that has ended again, after five minutes."""
     pool = await create_pool(settings)
-    for queued in await pool.queued_jobs():
-        if await Job(queued.job_id, pool).status() == JobStatus.in_progress:
-            print(*queued.args)
+    for number in map(int, await pool.zrange(pool.default_queue_name, 0, -1)):
+        if await Job(str(number), pool).status() == JobStatus.in_progress:
+            print(number)
     await pool.aclose()
 
 

@@ -30,7 +30,7 @@ def held(queue: Queue) -> None:
     """RQ moves the jobs of a worker that has ended to the failed ones, after minutes."""
     for place in (queue.intermediate_queue, queue.started_job_registry, queue.failed_job_registry):
         for job_id in place.get_job_ids():
-            print(*queue.fetch_job(job_id).args)
+            print(job_id)
 
 
 if __name__ == "__main__":
