@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -45,12 +46,20 @@ bool are_close_in_time(const std::string& ours, const std::string& theirs) {
   });
 }
 
+struct ReplyLines {
+  std::size_t count = 0;
+  std::size_t hash = 0;  ///< whatever their order
+
+  explicit ReplyLines(std::string_view resp) {
+    for (std::size_t end = 0; (end = resp.find('\n')) != resp.npos; resp.remove_prefix(end + 1)) {
+      ++count;
+      hash += std::hash<std::string_view>{}(resp.substr(0, end));
+    }
+  }
+};
+
 bool have_same_elements(const std::string& ours, const std::string& theirs) {
-  Words first = tokens_of(ours);
-  Words second = tokens_of(theirs);
-  std::ranges::sort(first);
-  std::ranges::sort(second);
-  return ours.front() == theirs.front() && first == second;
+  return ReplyLines{ours}.hash == ReplyLines{theirs}.hash;
 }
 
 /// Redis may print more digits for the same score, and keeps -0 in a large set. The last bits of a
@@ -85,11 +94,12 @@ bool is_same_reply(std::string_view name, const std::string& ours, const std::st
   if (is_among(name, "keys hgetall hkeys hvals smembers sinter sunion sdiff"))
     return have_same_elements(ours, theirs);
   if (name.ends_with("scan")) {
-    const bool is_whole = tokens_of(ours).front() == "'0'" && tokens_of(theirs).front() == "'0'";
+    constexpr std::string_view kLastPage = "*2\r\n$1\r\n0\r\n";
+    const bool is_whole = ours.starts_with(kLastPage) && theirs.starts_with(kLastPage);
     return !is_whole || have_same_elements(ours, theirs);
   }
   if (name.contains("rand") || name == "spop")
-    return ours.front() == theirs.front() && tokens_of(ours).size() == tokens_of(theirs).size();
+    return ours.front() == theirs.front() && ReplyLines{ours}.count == ReplyLines{theirs}.count;
   // Inside MULTI, Redis has other kinds of nil than after a timeout.
   return store_commands().find(name)->has(kBlocking) && shown(ours) == shown(theirs);
 }
@@ -264,7 +274,8 @@ TEST_P(RedisComparison, FindsNoDifferenceInRandomCommands) {
   const std::uint64_t seed = from_environment("COMPARED_SEED", 1);
   RandomCommands random{2 * seed + std::to_underlying(protocol), own.now};
   std::map<std::string_view, int> differences;
-  for (std::uint64_t left = from_environment("COMPARED_COMMANDS", 4000); left > 0; --left) {
+  const std::uint64_t commands = group == Group::hyperloglog ? 1500 : 4000;  // it has only three
+  for (std::uint64_t left = from_environment("COMPARED_COMMANDS", commands); left > 0; --left) {
     if (left % 1000 == 0) own.reload();
     const Words words = left % 200 == 100 ? random.filling(group) : random.next(group);
     if (words.empty() || !is_comparable(row_of(words), words)) continue;
