@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <deque>
 #include <map>
 
 #include "kv/test_entries.hpp"
@@ -154,15 +155,14 @@ TEST_F(RedisCluster, AServerWithTheStateOfALostRestoreAnswersNoRead) {
   EXPECT_THAT(answer, ::testing::HasSubstr("has other data than the leader"));
 }
 
-// Both reads have their index before the restore. The slow ones before them let it overtake them.
+// All reads have their index before the restore. The second waits for the first, and is overtaken.
 TEST_F(RedisCluster, NoReadShowsABackupBeforeAMajorityHasIt) {
   ASSERT_EQ(ask(leader(), {"SET", "old", "v"}), kOk);
   OpenSnapshot backup = take_backup();
   ASSERT_EQ(ask(leader(), {"FLUSHALL"}), kOk);
   const Instant begun = cluster.scheduler().now();
-  // The leader answers for a follower that lags.
   cluster.runtime(follower())->block_lane_until(Lane::fsm, begun + 500ms);
-  ASSERT_EQ(ask(leader(), {"SET", "k", std::string(599, 'x')}), kOk);
+  ASSERT_EQ(ask(leader(), {"SET", "k", "v"}), kOk);
   cluster.runtime(leader())->block_lane_until(Lane::fsm, cluster.scheduler().now() + 15ms);
   for (const std::size_t server : {follower(), other_follower()})
     cluster.runtime(server)->block_lane_until(Lane::snapshot, begun + 1s);
@@ -172,22 +172,22 @@ TEST_F(RedisCluster, NoReadShowsABackupBeforeAMajorityHasIt) {
   ASSERT_TRUE(cluster.run_for(10ms));
   cluster.runtime(leader())->block_lane_until(Lane::fsm, begun + 200ms);
 
-  std::vector<SimClient::Arguments> pipeline(10, {"LCS", "k", "k", "LEN"});
-  pipeline.push_back({"KEYS", "*"});
-  ClientReply at_leader;
-  client.ask_all(cluster.client_address(leader()), pipeline, 20s,
-                 [&](std::optional<ClientReply> reply) { at_leader = reply.value(); });
-  ASSERT_TRUE(cluster.run_for(20ms));
-  ClientReply at_follower;
-  SimClient second{cluster.scheduler(), cluster.streams(), "second", 12};
-  second.ask(cluster.client_address(follower()), {"KEYS", "*"}, 20s,
-             [&](std::optional<ClientReply> reply) { at_follower = reply.value(); });
+  std::deque<SimClient> readers;
+  std::vector<std::string> found(3);
+  for (const std::size_t server : {leader(), leader(), follower()}) {
+    const std::size_t at = readers.size();
+    readers.emplace_back(cluster.scheduler(), cluster.streams(), "reader" + std::to_string(at), at)
+        .ask(cluster.client_address(server), {"KEYS", "*"}, 20s,
+             [&found, at](const std::optional<ClientReply>& reply) {
+               found[at] = reply.value().elements.at(0).text;
+             });
+    ASSERT_TRUE(cluster.run_for(20ms));
+  }
 
   ASSERT_TRUE(cluster.run_for(800ms));
-  EXPECT_EQ(at_leader.text, "599");
-  EXPECT_EQ(at_follower.elements, std::vector{bulk("k")});
+  EXPECT_THAT(found, ::testing::ElementsAre("k", "", "k"));
   ASSERT_TRUE(cluster.run_for(1s));
-  EXPECT_EQ(at_leader.elements, std::vector{bulk("old")});
+  EXPECT_EQ(found[1], "old");
 }
 
 /// Only the first server begins elections, so the others never forget it as their leader.
