@@ -42,7 +42,7 @@ def redis_server(program: pathlib.Path, folder: pathlib.Path, *words: object) ->
     try:
         server.wait_line("Ready to accept connections")
         if "--replicaof" in words:
-            server.wait_line("Background AOF rewrite finished successfully")
+            server.wait_line("Finished with success")
         yield port
     finally:
         server.kill()
