@@ -124,10 +124,8 @@ void BatchRunner::pass_replies(kv::Replies replies) {
                          .outcome = part_.is_entry ? Outcome::unknown : Outcome::not_executed,
                          .detail = "the leader has sent too few replies"});
   }
-  if (part_.is_entry) {
-    batch_.on_applied(part_, replies.bytes.text.size());
-    drop_refused_reads(replies, part_.commands_to_last_write);
-  }
+  if (part_.slow_reads > 0) batch_.on_answered(part_, replies.bytes.size());
+  if (part_.is_entry) drop_refused_reads(replies, part_.commands_to_last_write);
   clock_.on_executed(batch_.front().arrived_at, std::max<std::size_t>(replies.all.size(), 1));
   order_.begin(std::move(replies), part_);
   order_.go_on();

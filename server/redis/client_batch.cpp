@@ -54,8 +54,7 @@ ClientBatch::Part ClientBatch::next_part() const {
   }
   Part part;
   for (const BatchedRequest& request : open().first(count)) {
-    const bool is_full = (part.is_entry || request.is_entry()) &&
-                         part.slow_reads + request.slow_reads > slow_reads_max_;
+    const bool is_full = part.slow_reads + request.slow_reads > slow_reads_max_;
     if (is_full && part.slow_reads > 0) break;
     ++part.requests;
     if (request.lacks_memory) continue;
@@ -110,9 +109,10 @@ void ClientBatch::on_out_of_memory(const Part& part) {
   }
 }
 
-void ClientBatch::on_applied(const Part& part, std::size_t reply_bytes) {
+void ClientBatch::on_answered(const Part& part, std::size_t reply_bytes) {
+  const std::size_t fitting = part.slow_reads * kBytesMax / (reply_bytes + 1);
   slow_reads_max_ =
-      reply_bytes < kBytesMax ? std::max(slow_reads_max_, 2 * part.slow_reads) : kFewSlowReads;
+      std::clamp(fitting, kFewSlowReads, std::max(slow_reads_max_, 2 * part.slow_reads));
 }
 
 std::string_view ClientBatch::next_replies() const {

@@ -42,7 +42,7 @@ struct BatchedRequest {
 
 /// The requests that a connection has handled together, and the known replies between them. The
 /// replica mostly gets them at once. It gets them in parts if a read has answered only some, if
-/// memory lacks, or if an entry would have many slow reads: it makes all its replies at once.
+/// memory lacks, or if it has many slow reads, whose replies may all be made at once.
 class ClientBatch {
  public:
   /// Unless it has only one request. A follower sends a batch to the leader in one call.
@@ -88,8 +88,8 @@ class ClientBatch {
   SharedBytes encode(const Part& part, std::uint64_t origin) const;
   /// Decides which requests lack memory, or makes the next part smaller.
   void on_out_of_memory(const Part& part);
-  /// Later entries, also of later batches, take more slow reads if these replies were short.
-  void on_applied(const Part& part, std::size_t reply_bytes);
+  /// Later parts, also of later batches, take more slow reads while the replies are short.
+  void on_answered(const Part& part, std::size_t reply_bytes);
 
   const BatchedRequest& front() const { return requests_[next_]; }  ///< the first open request
   std::span<const HeldCommands::Step> steps_of(const BatchedRequest& request) const {
@@ -119,7 +119,7 @@ class ClientBatch {
   std::unique_ptr<LateReply> later_ = {};
   std::size_t request_bytes_ = 0;
   std::size_t slow_commands_ = 0;
-  std::size_t slow_reads_max_ = kFewSlowReads;  ///< of an entry with several requests
+  std::size_t slow_reads_max_ = kFewSlowReads;  ///< of a part with several requests
   std::size_t part_requests_max_ = SIZE_MAX;    ///< less after the leader has lacked memory
   bool has_lacked_memory_ = false;              ///< for a single request
   bool may_free_memory_ = false;

@@ -74,15 +74,15 @@ TEST_F(BatchOfAClient, AsksForTheRestOfAReadOnlyWhenTheClientHasRoom) {
   EXPECT_EQ(ask(client, "").size(), 50 * 10'010U);
 }
 
-TEST_F(BatchOfAClient, HasManySlowReadsInAnEntryOnlyAfterTheirRepliesWereShort) {
+TEST_F(BatchOfAClient, HasManySlowReadsInAPartOnlyWhileTheirRepliesAreShort) {
   Client& client = begin();
-  EXPECT_EQ(ask(client, repeated("DUMP k\r\n", 100) + "DEL k\r\n"),
-            repeated("$-1\r\n", 100) + ":0\r\n");
-  EXPECT_THAT(replica->read_batches, ElementsAre(100U));
-  for (int round = 0; round < 2; ++round) {
-    EXPECT_EQ(ask(client, repeated("DUMP k\r\nDEL k\r\n", 100)), repeated("$-1\r\n:0\r\n", 100));
-  }
-  EXPECT_THAT(replica->write_batches, ElementsAre(1U, 32U, 64U, 104U, 200U));
+  const std::string pipeline = repeated("DUMP k\r\nDEL x\r\n", 100);
+  for (int round = 0; round < 2; ++round)
+    EXPECT_EQ(ask(client, pipeline), repeated("$-1\r\n:0\r\n", 100));
+  EXPECT_THAT(replica->write_batches, ElementsAre(32U, 64U, 104U, 200U));
+  ask(client, "SETRANGE k 70000 x\r\nCLIENT REPLY OFF\r\nDUMP k\r\n");
+  ask(client, repeated("DUMP k\r\n", 40));
+  EXPECT_THAT(replica->read_batches, ElementsAre(16U, 16U, 8U));
 }
 
 TEST_F(BatchOfAClient, AsksAgainForTheLastReadsOfAnEntryIfItsRepliesWereTooLong) {

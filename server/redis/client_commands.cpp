@@ -13,7 +13,8 @@
 namespace proa::server {
 namespace {
 
-constexpr std::int64_t kPauseMax = 1'000'000'000'000;  // milliseconds
+constexpr std::int64_t kPauseMax =
+    1'000'000'000'000;  // milliseconds; more would overflow an Instant
 
 /// Words that Redis has for the type of a client. Only `normal` and `pubsub` exist here.
 bool is_client_type(std::string_view word) {
@@ -164,7 +165,7 @@ void client_on_off(Session& session, kv::Args args) {
 
 void client_pause(Session& session, kv::Args args) {
   const auto timeout = kv::parse_integer(args[2]);
-  if (!timeout || *timeout > kPauseMax) {
+  if (!timeout) {
     return session.writer().error("ERR timeout is not an integer or out of range");
   }
   if (*timeout < 0) return session.writer().error("ERR timeout is negative");
@@ -175,7 +176,7 @@ void client_pause(Session& session, kv::Args args) {
   }
   const std::shared_ptr<ServerContext>& server = session.server;
   const Instant now = server->runtime->now();
-  const Instant until = now + std::chrono::milliseconds{*timeout};
+  const Instant until = now + std::chrono::milliseconds{std::min(*timeout, kPauseMax)};
   ClientPause& pause = server->pause;
   const bool is_paused = now < pause.until;  // a second pause only makes it longer and stricter
   // The last pause may be over although its timer, which is cancelled below, has not run yet.

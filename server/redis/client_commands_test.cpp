@@ -69,6 +69,8 @@ TEST_F(ClientCommands, KillRefusesWrongOptions) {
   start();
   Client& client = connect();
   EXPECT_EQ(ask(client, "CLIENT KILL ID x\r\n"), "-ERR client-id should be greater than 0\r\n");
+  EXPECT_EQ(ask(client, "CLIENT PAUSE 10000000000000 WRITE\r\nCLIENT UNPAUSE\r\n"),
+            "+OK\r\n+OK\r\n");
   EXPECT_EQ(ask(client, "CLIENT KILL MAXAGE 99 SKIPME no\r\nCLIENT KILL MAXAGE 0\r\n"),
             ":0\r\n-ERR maxage should be greater than 0\r\n");
   EXPECT_EQ(ask(client, "CLIENT KILL TYPE x\r\n"), "-ERR Unknown client type 'x'\r\n");
