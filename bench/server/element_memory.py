@@ -8,11 +8,11 @@ from collections.abc import Iterator
 
 from harness import programs
 from harness.part import Run
-from servers import Client
+from servers import Client, Cluster
 
-from server.redis_benchmark import proa_servers, redis_server
+from server.redis_benchmark import redis_server
 
-ELEMENTS = 1_000_000  # in each of two halves; only the second counts, when all buffers have their sizes
+ELEMENTS = 500_000  # in each of two halves; only the second counts, when all buffers have their sizes
 SMALL = 10  # elements of a small collection
 
 
@@ -35,10 +35,9 @@ def commands_of(load: str, numbers: range) -> Iterator[list[object]]:
             yield from (["XADD", key, "*", "job", value] for _, value in pairs)
 
 
-def growth(port: int, load: str, elements: int) -> float:
+def growth(port: int, process: int, load: str, elements: int) -> float:
     resident = []
     with contextlib.closing(Client(port)) as client:
-        process = client("INFO", "server").partition("process_id:")[2].split()[0]
         for half in (range(elements), range(elements, 2 * elements)):
             for commands in itertools.batched(commands_of(load, half), 200, strict=False):
                 client.pipeline(commands)
@@ -52,7 +51,11 @@ def bytes_per_element(run: Run, load: str) -> tuple[float, float]:
     elements = ELEMENTS // 20 if run.quick else ELEMENTS
     with tempfile.TemporaryDirectory(dir=run.folder) as name:
         folder = pathlib.Path(name)
-        with proa_servers(run.binaries / "proa", folder / "proa", 1) as (port,):
-            own = growth(port, load, elements)
-        with redis_server(programs.PEERS / "valkey-server", folder / "valkey", "--appendonly", "no") as port:
-            return own, growth(port, load, elements)
+        with contextlib.closing(Cluster(run.binaries / "proa", folder / "proa", 1)) as cluster:
+            cluster.start_all()
+            server = cluster.running[cluster.wait_leader()]
+            own = growth(cluster.members[0].clients, server.child.pid, load, elements)
+        process = folder / "process"
+        with redis_server(programs.PEERS / "valkey-server", folder / "valkey", "--appendonly", "no",
+                          "--pidfile", process.resolve()) as port:
+            return own, growth(port, int(process.read_text(encoding="ascii")), load, elements)
