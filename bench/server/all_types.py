@@ -64,8 +64,8 @@ class Sending(NamedTuple):
             words += [";", "WAITAOF", "1", "1", "0"]
         per_pipeline = self.pipeline + self.awaits_replica
         program = str(programs.find(run.binaries, "valkey-benchmark"))
-        printed = subprocess.run([program, "-p", str(self.port), "-c", str(CLIENTS), "-r", str(KEYS), "-d", "16",
-                                  "-n", str(pipelines * per_pipeline), "--csv", "--", *words],
+        printed = subprocess.run([program, "-p", str(self.port), "-c", str(CLIENTS), "-r", str(KEYS),
+                                  "-d", "16", "-n", str(pipelines * per_pipeline), "--csv", "--", *words],
                                  check=True, capture_output=True, text=True).stdout
         return float(next(csv.DictReader(printed.splitlines()))["rps"]) * self.pipeline / per_pipeline
 
@@ -80,7 +80,8 @@ def all_servers(run: Run) -> Iterator[Servers]:
             servers.single.append(start(redis_server(program, run.folder / peer)))
             master = start(redis_server(program, run.folder / f"{peer}-master"))
             for replica in ("first", "second"):
-                start(redis_server(program, run.folder / f"{peer}-{replica}", "--replicaof", "127.0.0.1", master))
+                start(redis_server(program, run.folder / f"{peer}-{replica}",
+                                   "--replicaof", "127.0.0.1", master))
             servers.replicated.append(master)
         yield servers
 
@@ -152,10 +153,10 @@ def measure(run: Run) -> Report:
     for row in rows:
         own, valkey = element_memory.bytes_per_element(run, row[0])
         row.append(f"{own:.0f} / {valkey:.0f} = {own / valkey:.2f}")
-    shown = table(("Proa / the faster peer; no pipeline, pipeline", "Writes, same durability", "Writes, one server",
+    shown = table(("Ratio without, with a pipeline", "Writes, same durability", "Writes, one server",
                    "Reads, one server", "Bytes for an element / Valkey"), rows)
-    woken = ("A push reaches a blocked client in the time of {:.1f} writes from the leader to a follower, {:.1f} the "
-             "other way, and {:.1f} between followers.").format(*wake_ups)
+    woken = ("A push reaches a blocked client in the time of {:.1f} writes from the leader to a follower, "
+             "{:.1f} the other way, and {:.1f} between followers.").format(*wake_ups)
     peers = " and ".join(version_of(programs.PEERS / peer) for peer in PEERS)
-    return Report([f"`valkey-benchmark` with {CLIENTS} clients, values of 16 bytes and pipelines of {PIPELINE}, "
-                   f"beside {peers}.", shown, woken], f"{shown}\n\n{woken}")
+    return Report([f"`valkey-benchmark` with {CLIENTS} clients, values of 16 bytes and pipelines of "
+                   f"{PIPELINE}, beside {peers}.", shown, woken], f"{shown}\n\n{woken}")

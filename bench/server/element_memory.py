@@ -16,7 +16,7 @@ ELEMENTS = 500_000  # in each of two halves; only the second counts, when all bu
 SMALL = 10  # elements of a small collection
 
 
-def commands_of(load: str, numbers: range) -> Iterator[list[object]]:
+def commands_of(load: str, numbers: range) -> Iterator[list[str]]:
     """Names have 14 bytes, and values 16."""
     for part in itertools.batched(numbers, SMALL, strict=True):
         key = f"key:{part[0]:010}" if load.startswith("small") else "key"
