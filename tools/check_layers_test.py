@@ -105,6 +105,8 @@ class Asio(RuleTest):
     def test_is_named_by_the_runtime_and_the_http_server_only(self):
         self.passes("cli/serve_command.cpp", "#include <boost/beast.hpp>")
         self.passes("server/admin.cpp", "#include <boost/json.hpp>")
+        self.passes("kv/data/tree.cpp", "#include <boost/container/static_vector.hpp>")
+        self.refused("kv/data/tree.cpp", "#include <boost/asio.hpp>", "use Asio")
         self.refused("server/redis/connection.cpp", "#include <boost/asio.hpp>", "use Asio")
         self.refused("proa/transport/net.cpp", "#include <boost/asio.hpp>", "use Asio")
 
@@ -149,7 +151,10 @@ class Determinism(RuleTest):
                      "proa/transport/a.cpp", "proa/testing/a.cpp", "kv/a.cpp", "server/redis/a.cpp"):
             with self.subTest(path=path):
                 self.refused(path, "std::unordered_map<int, int> peers_;", "order differs")
-                self.refused(path, "double load = 0;", "floating point")
+                if path.startswith("kv/"):
+                    self.passes(path, "double score = 0;")
+                else:
+                    self.refused(path, "double load = 0;", "floating point")
                 self.refused(path, "std::map<Peer*, int> peers_;", "pointers as keys")
                 self.refused(path, "std::set<const Peer*> peers_;", "pointers as keys")
 
