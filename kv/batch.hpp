@@ -48,7 +48,7 @@ struct Batch {
     std::uint32_t count = 0;
   };
 
-  std::uint64_t origin = 0;  ///< tells a client its own changes; 0 unless it needs that
+  std::uint64_t origin = 0;              ///< tells a client its own changes; 0 unless it needs that
   std::vector<WatchedKey> watched = {};  ///< if one has changed, no command runs
   std::vector<Step> steps = {};
   std::vector<std::string_view> arguments = {};

@@ -45,6 +45,21 @@ class BatchRunner {
     std::optional<Wait> wait = {};
   };
 
+  /// Knows strings by their addresses. These differ in every run, so it shows no order.
+  class HeldStrings {
+   public:
+    bool contains(const std::byte* start) const { return addresses_.contains(address_of(start)); }
+    void insert(const std::byte* start) { addresses_.insert(address_of(start)); }
+    void clear() { addresses_.clear(); }
+
+   private:
+    static std::uintptr_t address_of(const std::byte* start) {
+      return reinterpret_cast<std::uintptr_t>(start);
+    }
+
+    std::set<std::uintptr_t> addresses_;
+  };
+
   void clean_up(LogIndex index, std::size_t commands);
   /// Nothing: that depends on a later time than the log has.
   std::optional<bool> has_watched_changes(const Batch& batch, UnixTime now);
@@ -61,7 +76,7 @@ class BatchRunner {
   Fn<Instant()> clock_;
   Instant lap_start_ = {};
   std::size_t reply_text_max_ = 0;
-  std::set<const std::byte*> held_ = {};  ///< the long strings in the replies of this batch
+  HeldStrings held_ = {};  ///< the long strings in the replies of this batch
   std::size_t held_bytes_ = 0;
   Random seeds_{0};  ///< for reads
   Prefetcher prefetcher_ = {};

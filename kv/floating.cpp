@@ -32,7 +32,7 @@ std::optional<double> parse_double(std::string_view text) {
   if (is_negative || text.starts_with('+')) text.remove_prefix(1);
   const bool is_hex = text.starts_with("0x") || text.starts_with("0X");
   if (is_hex) text.remove_prefix(2);
-  if (text.starts_with('-') || (is_hex && text.find_first_of("nN") != text.npos))
+  if (text.starts_with('-') || (is_hex && text.find_first_of("nN") != std::string_view::npos))
     return std::nullopt;
   double value = 0;
   const auto [end, error] =

@@ -59,7 +59,7 @@ struct KeyPlaces {
   int first = 0;  ///< 0: the range is empty
   int last = 0;   ///< -1: the last argument
   int step = 0;
-  int count_at = 0;   ///< this argument tells how many keys follow it
+  int count_at = 0;  ///< this argument tells how many keys follow it
   int count_step = 1;
   /// Adds the positions of keys that follow words such as STORE. Must accept all arguments.
   void (*find)(Args args, std::vector<std::size_t>& positions) = nullptr;

@@ -106,8 +106,10 @@ int grid_bits_for(const Area& area) {
   double reach = area.is_box ? std::sqrt(width * width + height * height) : width;
   if (reach == 0) return kGridBits;
   int bits = -1;
-  for (; reach < kHalfEquator; reach *= 2)
+  while (reach < kHalfEquator) {
+    reach *= 2;
     ++bits;
+  }
   // Cells are narrow near the poles.
   if (std::fabs(area.center.latitude) > 66) --bits;
   if (std::fabs(area.center.latitude) > 80) --bits;

@@ -16,12 +16,12 @@ namespace {
 constexpr UnixTime kPassedFieldDeadline = {1};
 
 /// What the replies say about a field.
-enum FieldReply : std::int8_t {
-  kNoSuchField = -2,
-  kFieldHasNoDeadline = -1,
-  kFieldUnchanged = 0,
-  kFieldChanged = 1,
-  kFieldErased = 2
+enum class FieldReply : std::int8_t {
+  missing = -2,
+  no_deadline = -1,
+  unchanged = 0,
+  changed = 1,
+  erased = 2
 };
 
 /// Writes the error, for a function that then returns nothing.
@@ -159,11 +159,11 @@ FieldReply change_field_deadline(const Call& call, Hash& hash, const Hash::Field
                                  UnixTime deadline) {
   if (field_deadline_has_passed(call, deadline)) {
     hash.erase(field.name, call.keys.now());
-    return kFieldErased;
+    return FieldReply::erased;
   }
-  if (deadline == UnixTime{} && !field.has_deadline()) return kFieldHasNoDeadline;
+  if (deadline == UnixTime{} && !field.has_deadline()) return FieldReply::no_deadline;
   hash.set_deadline(field.name, deadline);
-  return kFieldChanged;
+  return FieldReply::changed;
 }
 
 void field_deadlines_changed(Call& call, UnixTime deadline) {
@@ -178,11 +178,11 @@ void change_field_deadlines(Call& call, Hash& hash, const FieldExpiryOptions& op
   call.reply.array(options.fields.size());
   for (const std::string_view name : options.fields) {
     const auto field = hash.find(name, call.keys.now());
-    FieldReply result = field ? kFieldUnchanged : kNoSuchField;
+    FieldReply result = field ? FieldReply::unchanged : FieldReply::missing;
     if (field && options.conditions.allow(deadline, field->deadline))
       result = change_field_deadline(call, hash, *field, deadline);
-    has_changed = has_changed || result >= kFieldChanged;
-    call.reply.integer(result);
+    has_changed = has_changed || result >= FieldReply::changed;
+    call.reply.integer(std::to_underlying(result));
   }
   if (has_changed) field_deadlines_changed(call, deadline);
 }
@@ -222,7 +222,7 @@ void httl(Call& call) {
     if (field && field->has_deadline()) {
       call.reply.integer((field->deadline.milliseconds - start + kForm.unit - 1) / kForm.unit);
     } else {
-      call.reply.integer(field ? kFieldHasNoDeadline : kNoSuchField);
+      call.reply.integer(std::to_underlying(field ? FieldReply::no_deadline : FieldReply::missing));
     }
   }
 }
@@ -234,7 +234,8 @@ void get_fields_and_expire(Call& call, Hash& hash, Args names, std::optional<Uni
   for (const std::string_view name : names) {
     const auto field = hash.find(name, call.keys.now());
     field ? call.reply.bulk(field->value) : call.reply.nil();
-    if (field && deadline && change_field_deadline(call, hash, *field, *deadline) >= kFieldChanged)
+    if (field && deadline &&
+        change_field_deadline(call, hash, *field, *deadline) >= FieldReply::changed)
       has_changed = true;
   }
   if (has_changed) field_deadlines_changed(call, *deadline);

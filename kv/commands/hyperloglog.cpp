@@ -23,7 +23,7 @@ std::uint64_t murmur_hash(std::string_view bytes, std::uint64_t seed) {
   const auto folded = [](std::uint64_t value) { return value ^ (value >> 47U); };
   std::uint64_t hash = seed ^ (bytes.size() * kFactor);
   for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
-    hash = (hash ^ (folded(lowest_byte_first({bytes.data(), 8}) * kFactor) * kFactor)) * kFactor;
+    hash = (hash ^ (folded(lowest_byte_first(bytes.substr(0, 8)) * kFactor) * kFactor)) * kFactor;
   }
   if (!bytes.empty()) hash = (hash ^ lowest_byte_first(bytes)) * kFactor;
   return folded(folded(hash) * kFactor);

@@ -19,14 +19,14 @@ class ListCommands : public testing::Test {
 
   void expect(std::initializer_list<Step> steps) {
     for (const Step& step : steps) {
-      const std::string reply = store(step.command);
+      const std::string reply = store_(step.command);
       EXPECT_EQ(reply.starts_with('-') ? reply.substr(0, step.reply.size()) : reply, step.reply)
           << step.command;
-      EXPECT_EQ(store.take_events(), step.events) << step.command;
+      EXPECT_EQ(store_.take_events(), step.events) << step.command;
     }
   }
 
-  TestStore store;
+  TestStore store_;
 };
 
 TEST_F(ListCommands, PushAndPopAtBothEnds) {
@@ -46,7 +46,7 @@ TEST_F(ListCommands, PushAndPopAtBothEnds) {
           {"LMPOP 1 l LEFT COUNT 9", "['l' ['b' 'c']]", "lpop:l del:l"},
           {"LLEN l", "0"},
           {"RPOP l", "nil"}});
-  EXPECT_EQ(store.resp({"LPOP", "l", "1"}), "*-1\r\n");
+  EXPECT_EQ(store_.resp({"LPOP", "l", "1"}), "*-1\r\n");
 }
 
 TEST_F(ListCommands, ReadAndChangeByIndexOrValue) {
@@ -88,30 +88,30 @@ TEST_F(ListCommands, MoveAnElementOnlyToAList) {
 }
 
 TEST_F(ListCommands, WaitWithoutAnEntry) {
-  store("RPUSH b x");
-  const LogIndex before = store.index;
+  store_("RPUSH b x");
+  const LogIndex before = store_.index;
   for (const char* line : {"BLPOP a 1.5", "BRPOP a 1.5", "BLMPOP 1.5 1 a LEFT",
                            "BLMOVE a b LEFT LEFT 1.5", "BRPOPLPUSH a b 1.5"}) {
-    const Replies replies = store.run({words_of(line)});
+    const Replies replies = store_.run({words_of(line)});
     ASSERT_EQ(replies.end, Replies::End::waits) << line;
     EXPECT_EQ(replies.wait->keys, Words{"a"});
     EXPECT_EQ(replies.wait->timeout.count(), 1500);
     EXPECT_EQ(replies.text_of(0), "*-1\r\n");
   }
-  EXPECT_EQ(store.index, before);
+  EXPECT_EQ(store_.index, before);
 }
 
 TEST_F(ListCommands, KeepALongListAndItsCopyApart) {
   Words push = {"RPUSH", "l"};
   for (int i = 0; i < 20'000; ++i)
     push.push_back(std::to_string(i % 5000));
-  store(push);
-  store("COPY l copy");
-  store.take_events();
+  store_(push);
+  store_("COPY l copy");
+  store_.take_events();
   expect({{"OBJECT ENCODING l", "'quicklist'"},
           {"LREM l -3 7", "3", "lrem:l"},
           {"LTRIM l 4999 -4992", "OK", "ltrim:l"}});
-  store.reload();
+  store_.reload();
   expect({{"LLEN l", "10007"},
           {"LRANGE l 7 8", "['6' '8']"},
           {"LPOS copy 7 COUNT 0", "[7 5007 10007 15007]"}});

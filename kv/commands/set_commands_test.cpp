@@ -21,10 +21,10 @@ class SetCommands : public testing::Test {
 
   void expect(std::initializer_list<Step> steps) {
     for (const Step& step : steps) {
-      const std::string reply = store(step.command);
+      const std::string reply = store_(step.command);
       EXPECT_EQ(reply.starts_with('-') ? reply.substr(0, step.reply.size()) : reply, step.reply)
           << step.command;
-      EXPECT_EQ(store.take_events(), step.events) << step.command;
+      EXPECT_EQ(store_.take_events(), step.events) << step.command;
     }
   }
 
@@ -32,17 +32,17 @@ class SetCommands : public testing::Test {
     Words words = {"SADD", key};
     for (; first < end; ++first)
       words.push_back(std::to_string(first));
-    store(words);
-    store.take_events();
+    store_(words);
+    store_.take_events();
   }
 
   Words strings_in_reply(const std::string& command) {
-    std::string reply = store(command);
+    std::string reply = store_(command);
     std::ranges::replace_if(reply, [](char c) { return c == '[' || c == ']' || c == '\''; }, ' ');
     return words_of(reply);
   }
 
-  TestStore store;
+  TestStore store_;
 };
 
 TEST_F(SetCommands, AddMoveAndRemoveMembers) {
@@ -66,7 +66,7 @@ TEST_F(SetCommands, KeepFewIntegersInNumericOrder) {
   expect({{"SADD s 3 -1 3", "2", "sadd:s"},
           {"SADD s 70000 -9223372036854775808 2", "3", "sadd:s"},
           {"SREM s 2 03 x", "1", "srem:s"}});
-  store.reload();
+  store_.reload();
   expect({{"OBJECT ENCODING s", "'intset'"},
           {"SSCAN s 0 COUNT 1", "['0' ['-9223372036854775808' '-1' '3' '70000']]"},
           {"SADD s 03 1", "2", "sadd:s"},
@@ -119,7 +119,7 @@ TEST_F(SetCommands, PickRandomMembers) {
     popped.insert(members.begin(), members.end());
   }
   EXPECT_EQ(popped.size(), 600U);
-  EXPECT_EQ(store.take_events(), "spop:s spop:s spop:s del:s");
+  EXPECT_EQ(store_.take_events(), "spop:s spop:s spop:s del:s");
 }
 
 TEST_F(SetCommands, ScanGoesOnAfterARestore) {
@@ -130,7 +130,7 @@ TEST_F(SetCommands, ScanGoesOnAfterARestore) {
     const Words page = strings_in_reply("SSCAN s " + cursor + " MATCH *7 COUNT 100");
     cursor = page.at(0);
     found.insert(page.begin() + 1, page.end());
-    store.reload();
+    store_.reload();
   } while (cursor != "0");
   EXPECT_EQ(found.size(), 60U);
   expect({{"SSCAN s -1", "-ERR invalid cursor"},

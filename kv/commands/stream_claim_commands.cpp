@@ -237,8 +237,8 @@ void xautoclaim(Call& call) {
   for (std::size_t at = 6; count && at < call.args.size(); ++at) {
     if (call.is(at, "justid")) {
       claim.only_ids = true;
-    } else if (call.is(at, "count") && ++at < call.args.size()) {
-      count = call.integer_in(at, 1, INT64_MAX / 16, "ERR COUNT must be > 0");
+    } else if (call.is(at, "count") && at + 1 < call.args.size()) {
+      count = call.integer_in(++at, 1, INT64_MAX / 16, "ERR COUNT must be > 0");
     } else {
       return call.reply.syntax_error();
     }

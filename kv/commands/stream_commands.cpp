@@ -223,7 +223,7 @@ void xsetid(Call& call) {
     return call.reply.error(
         "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
   }
-  if (stream->size() > 0 && *id < stream->id_at(stream->size() - 1)) {
+  if (stream->has_entries() && *id < stream->id_at(stream->size() - 1)) {
     return call.reply.error(
         "ERR The ID specified in XSETID is smaller than the target stream top item");
   }

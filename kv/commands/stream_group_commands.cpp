@@ -19,10 +19,11 @@ std::optional<XgroupOptions> parse_xgroup_options(const Call& call) {
       options.creates_stream = true;
       continue;
     }
-    if (!call.is(at, "entriesread") || ++at == call.args.size()) {
+    if (!call.is(at, "entriesread") || at + 1 == call.args.size()) {
       reply_subcommand_syntax_error(call, "XGROUP");
       return std::nullopt;
     }
+    ++at;
     if (!call.integer(at)) return std::nullopt;
     const auto count = call.integer_in(at, StreamGroup::kUnknown, INT64_MAX,
                                        "ERR value for ENTRIESREAD must be positive or -1");

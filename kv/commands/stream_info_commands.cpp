@@ -128,7 +128,8 @@ void reply_short_stream_info(const Call& call, const Stream& stream) {
   ReplyWriter& reply = call.reply;
   const auto write_entry = [&](std::string_view name, std::uint64_t rank) {
     reply.bulk(name);
-    stream.size() == 0 ? reply.nil() : write_stream_entry(reply, *stream.find(stream.id_at(rank)));
+    stream.has_entries() ? write_stream_entry(reply, *stream.find(stream.id_at(rank)))
+                         : reply.nil();
   };
   begin_stream_info(call, stream, 3);
   info_field(reply, "groups").count(stream.groups.size());

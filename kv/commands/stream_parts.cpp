@@ -49,7 +49,7 @@ std::optional<StreamId> stream_id_of(std::string_view text, std::uint64_t defaul
   const std::size_t dash = text.find('-');
   const auto milliseconds = parse_unsigned(text.substr(0, dash));
   const auto sequence =
-      dash == text.npos ? default_sequence : parse_unsigned(text.substr(dash + 1));
+      dash == std::string_view::npos ? default_sequence : parse_unsigned(text.substr(dash + 1));
   if (!milliseconds || !sequence) return std::nullopt;
   return StreamId{*milliseconds, *sequence};
 }
@@ -198,7 +198,7 @@ void advance_group(const Stream& stream, StreamId first_id, StreamGroup& group, 
 }
 
 std::optional<std::int64_t> lag_of(const Stream& stream, const StreamGroup& group) {
-  if (stream.size() == 0) return 0;
+  if (!stream.has_entries()) return 0;
   const StreamId first_id = stream.first_id();
   if (group.last_delivered < first_id && stream.history.max_deleted_id < first_id) {
     return static_cast<std::int64_t>(stream.size());

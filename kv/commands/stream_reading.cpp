@@ -145,13 +145,14 @@ class StreamsReply {
 };
 
 bool has_entries_after(const Stream& stream, StreamId id) {
-  return id < stream.history.last_id && stream.size() > 0 && id < stream.id_at(stream.size() - 1);
+  return id < stream.history.last_id && stream.has_entries() &&
+         id < stream.id_at(stream.size() - 1);
 }
 
 StreamId id_before_read(const Stream& stream, std::string_view id) {
   if (id == "$") return stream.history.last_id;
   if (id != "+") return *stream_id_of(id);
-  return stream.size() == 0 ? StreamId{} : *stream.id_at(stream.size() - 1).previous();
+  return stream.has_entries() ? *stream.id_at(stream.size() - 1).previous() : StreamId{};
 }
 
 void wait_for_stream_entries(Call& call, const StreamRead& read) {

@@ -22,7 +22,7 @@ void expect_key_exchanges(TestStore& store, std::initializer_list<KeyExchange> e
   for (const auto& [command, expected, events] : exchanges) {
     store.take_events();
     std::string reply = store(command);
-    if (expected.starts_with("-") && expected.size() > 2) reply.resize(expected.size());
+    if (expected.starts_with('-') && expected.size() > 2) reply.resize(expected.size());
     EXPECT_EQ(reply, expected) << command;
     if (events != nullptr) {
       EXPECT_EQ(store.take_events(), events) << command;

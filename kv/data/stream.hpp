@@ -49,6 +49,7 @@ class Stream {
   using Visit = Fn<bool(const StreamEntry&)>;  ///< false ends the visits
 
   bool empty() const { return false; }
+  bool has_entries() const { return size() > 0; }
   std::uint64_t size() const { return entries_.size(); }
   std::uint64_t bytes() const;
   std::string_view encoding() const { return "stream"; }
@@ -59,7 +60,7 @@ class Stream {
   void move_times_back(std::int64_t milliseconds);  ///< of deliveries; see Store::restore_at
 
   StreamId id_at(std::uint64_t rank) const;
-  StreamId first_id() const { return size() == 0 ? StreamId{} : id_at(0); }
+  StreamId first_id() const { return has_entries() ? id_at(0) : StreamId{}; }
   std::uint64_t rank_of(StreamId id) const;  ///< the number of entries with lower ids
   std::uint64_t count(StreamRange range) const;
   bool contains(StreamId id) const;

@@ -24,7 +24,8 @@ StreamItem& StreamItem::text(std::string_view value) {
 }
 
 StreamItem& StreamItem::name(std::string_view value) {
-  for (std::size_t zero = value.find('\0'); zero != value.npos; zero = value.find('\0')) {
+  for (std::size_t zero = value.find('\0'); zero != std::string_view::npos;
+       zero = value.find('\0')) {
     bytes(value.substr(0, zero + 1)).number(1);
     value.remove_prefix(zero + 1);
   }

@@ -90,7 +90,7 @@ TEST(Stream, KeepsTheNamesOfEachEntryThroughDeletionsAndInCopies) {
     stream.append({step / 3, step}, std::array<std::string_view, 2>{words[0], words[1]});
     model[{step / 3, step}] = words;
     for (std::uint64_t left = step % 500 == 0 ? 150 : random.below(2);
-         left > 0 && stream.size() > 0; --left) {
+         left > 0 && stream.has_entries(); --left) {
       const StreamId id =
           stream.id_at(step % 500 == 0 ? stream.size() / 2 : random.below(stream.size()));
       EXPECT_TRUE(stream.erase(id));
@@ -107,7 +107,7 @@ TEST(Stream, KeepsTheNamesOfEachEntryThroughDeletionsAndInCopies) {
     StreamPieces saved{copy};
     EXPECT_EQ(model_of(Stream::load(saved).value()), expected);
   }
-  while (stream.size() > 0)
+  while (stream.has_entries())
     stream.erase(stream.id_at(random.below(stream.size())));
   EXPECT_EQ(stream.bytes(), 0U);
 }

@@ -43,7 +43,7 @@ class Shard : public Owners<Shard> {
   }
 
   // These copy a bucket that has other owners.
-  Shared<Record>* place_of(KeyView key);  ///< nullptr: there is no such key
+  Shared<Record>* place_of(KeyView key);                   ///< nullptr: there is no such key
   void insert(std::uint32_t hash, Shared<Record> record);  ///< the key is new
   Shared<Record> remove(KeyView key);                      ///< the key exists
 

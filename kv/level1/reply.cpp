@@ -21,7 +21,8 @@ constexpr std::uint64_t kPartsMax = 16 * kKeysPerCommandMax;
 constexpr std::size_t kWordBytesMax = 64;
 
 ReplyKind kind_of(const StepReply& reply) {
-  return std::holds_alternative<Parts>(reply) ? ReplyKind::parts : static_cast<ReplyKind>(reply.index());
+  return std::holds_alternative<Parts>(reply) ? ReplyKind::parts
+                                              : static_cast<ReplyKind>(reply.index());
 }
 
 void put(ByteWriter&, const Ok&) {}

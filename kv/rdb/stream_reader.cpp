@@ -133,7 +133,7 @@ class StreamReader {
     return id_of_raw(bytes);
   }
 
-  Result<UnixTime> time(UnixTime min = {}) {
+  Result<UnixTime> unix_time(UnixTime min = {}) {
     PROA_TRY(const std::uint64_t bits, from_.little(8));
     const UnixTime read = {static_cast<std::int64_t>(bits)};
     if (read < min) return damaged("a time is negative");
@@ -191,7 +191,7 @@ class StreamReader {
   Result<void> pending_entry(const StreamGroup& group) {
     PendingEntry entry;
     PROA_TRY(entry.id, raw_id());
-    PROA_TRY(entry.delivered, time());
+    PROA_TRY(entry.delivered, unix_time());
     PROA_TRY(entry.deliveries, from_.length());
     if (stream_.groups.find(group, entry.id)) return damaged("a pending entry comes twice");
     stream_.groups.put(group, entry);
@@ -209,10 +209,10 @@ class StreamReader {
     PROA_TRY(const std::string name, from_.string());
     if (stream_.groups.find(group, name)) return damaged("a consumer comes twice");
     StreamConsumer read = {.name = name};
-    PROA_TRY(read.seen, time());
+    PROA_TRY(read.seen, unix_time());
     read.active = read.seen;
     if (encoding_ >= Encoding::stream_with_activity) {
-      PROA_TRY(read.active, time(StreamConsumer::kNever));
+      PROA_TRY(read.active, unix_time(StreamConsumer::kNever));
     }
     stream_.groups.put(group, read);
     const auto take_entry = [&]() -> Result<void> {

@@ -289,9 +289,13 @@ struct BlockingAtRandom : Blocking, ::testing::WithParamInterface<std::uint64_t>
   void answer_some() {
     for (Read& one : std::exchange(replica->reads, {})) {
       const std::uint64_t fate = random.below(8);
-      if (fate == 0) one.done(fail(election));
-      if (fate == 1) replica->reads.push_back(std::move(one));
-      if (fate > 1) one.done(replica->answer(one.batch));
+      if (fate == 0) {
+        one.done(fail(election));
+      } else if (fate == 1) {
+        replica->reads.push_back(std::move(one));
+      } else {
+        one.done(replica->answer(one.batch));
+      }
     }
     for (Write& one : std::exchange(replica->writes, {})) {
       Result<kv::Replies> replies =

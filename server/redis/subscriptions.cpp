@@ -90,7 +90,7 @@ std::size_t Subscriptions::count_of(const Session& session, TopicKind kind) cons
 // ---- The steps of a change ----
 
 // The server first passes on the earlier messages, then makes the change, and confirms it when the
-// leader counts it. So whoever sees a subscriber in a count can send it a message.
+// leader counts it. So a client that sees a subscriber in a count can send it a message.
 void Subscriptions::run(Session& session, Change change) {
   if (session.is_in_exec || (!change.adds && !session.is_subscribed)) {
     Subscriber& subscriber = enter(session);

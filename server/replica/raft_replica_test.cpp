@@ -210,7 +210,8 @@ TEST_F(Replicas, EvictionKeepsAFloodWithinTheLimitAndSparesKeysThatAFollowerRead
   EXPECT_EQ(flood(400), 400U);
   EXPECT_LT(bytes_max, kLimit + kLimit / 10);
   ASSERT_TRUE(cluster.run_for(1s));
-  EXPECT_NEAR(static_cast<double>(store(0).bytes()), kLimit - 5000, 5000);
+  EXPECT_GE(store(0).bytes(), kLimit - 10000);
+  EXPECT_LE(store(0).bytes(), kLimit);
   for (const auto& one : stores)
     EXPECT_EQ(one->figures().evicted_keys + store(0).figures().all.keys, 802U);
 }

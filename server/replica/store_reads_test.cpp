@@ -77,7 +77,7 @@ TEST_F(StoreReadsTest, SlowReadsGoToTheLaneAlsoAfterAnError) {
   EXPECT_TRUE(steps.empty());
 }
 
-TEST_F(StoreReadsTest, ReadsThatNobodyAwaitsAnyMoreDoNotPileUpBehindALongOne) {
+TEST_F(StoreReadsTest, ReadsThatNoClientAwaitsAnyMoreDoNotPileUpBehindALongOne) {
   in_one_turn([&] {
     add("a", false);
     add("b", false);

@@ -51,7 +51,8 @@ struct ReplyLines {
   std::size_t hash = 0;  ///< whatever their order
 
   explicit ReplyLines(std::string_view resp) {
-    for (std::size_t end = 0; (end = resp.find('\n')) != resp.npos; resp.remove_prefix(end + 1)) {
+    for (std::size_t end = 0; (end = resp.find('\n')) != std::string_view::npos;
+         resp.remove_prefix(end + 1)) {
       ++count;
       hash += std::hash<std::string_view>{}(resp.substr(0, end));
     }

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <format>
 #include <string>
 #include <thread>
 
@@ -27,8 +28,8 @@ class StoreThreads : public ::testing::Test {
       const std::string text = std::to_string(number);
       const std::string key = "key" + std::to_string(random.below(kKeys));
       const SharedBytes batch =
-          batch_of_lines({"SET newest " + text, "SET " + key + " " + text, "RPUSH list " + text,
-                          "SETRANGE long 3000 " + text});
+          batch_of_lines({"SET newest " + text, std::format("SET {} {}", key, text),
+                          "RPUSH list " + text, "SETRANGE long 3000 " + text});
       ASSERT_TRUE(apply_entry(store_, batch, number));
       if (number % kCommandsPerSnapshot == 0) take_snapshot();
     }

@@ -1,5 +1,6 @@
 #include "tests/redis/campaign_restores.hpp"
 
+#include <format>
 #include <memory>
 #include <utility>
 
@@ -31,9 +32,10 @@ class Backup final : public ByteSource {
   static std::string bytes_of(std::uint64_t number, const std::vector<std::string>& keys) {
     kv::Store store;
     const std::string value = value_of(number);
-    for (const std::string& key : keys)
-      PROA_ASSERT(kv::apply_entry(store, kv::batch_of_lines({"SET " + key + " " + value}), number)
-                      .has_value());
+    for (const std::string& key : keys) {
+      const std::string line = std::format("SET {} {}", key, value);
+      PROA_ASSERT(kv::apply_entry(store, kv::batch_of_lines({line}), number).has_value());
+    }
     return kv::snapshot_of(store);
   }
 
