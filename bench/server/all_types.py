@@ -58,14 +58,16 @@ class Sending(NamedTuple):
 
     def rate(self, run: Run, commands: int) -> float:
         """Commands a second. With `awaits_replica`, each pipeline ends with a WAITAOF that does not count."""
-        pipelines = max(commands // self.pipeline, 4 * CLIENTS)
         words = [str(self.pipeline), *self.command.replace("#", "__rand_int__").split()]
         if self.awaits_replica:
             words += [";", "WAITAOF", "1", "1", "0"]
         per_pipeline = self.pipeline + self.awaits_replica
+        # At the end of a fixed number of commands, the last WAITAOFs would wait for up to a second.
+        amount = (("--duration", "1") if self.awaits_replica and not run.quick
+                  else ("-n", str(max(commands // self.pipeline, 4 * CLIENTS) * per_pipeline)))
         program = str(programs.find(run.binaries, "valkey-benchmark"))
         printed = subprocess.run([program, "-p", str(self.port), "-c", str(CLIENTS), "-r", str(KEYS),
-                                  "-d", "16", "-n", str(pipelines * per_pipeline), "--csv", "--", *words],
+                                  "-d", "16", *amount, "--csv", "--", *words],
                                  check=True, capture_output=True, text=True).stdout
         return float(next(csv.DictReader(printed.splitlines()))["rps"]) * self.pipeline / per_pipeline
 
@@ -107,10 +109,11 @@ def ratios_of(run: Run, servers: Servers, load: Load) -> list[str]:
         reads.append(own / max(others))
     for pipeline in (1, PIPELINE):
         own, *others = median_rates(
-            run, [*(Sending(port, load.write, pipeline) for port in (leader, *servers.single)),
-                  *(Sending(port, load.write, pipeline, True) for port in servers.replicated)], 4)
-        single.append(own / max(others[:len(PEERS)]))
-        durable.append(own / max(others[len(PEERS):]))
+            run, [Sending(port, load.write, pipeline) for port in (leader, *servers.single)], 2.5)
+        single.append(own / max(others))
+        # The best turn, since these servers stall whenever all their clients wait.
+        durable.append(own / max(Sending(port, load.write, pipeline, True).rate(run, 0)
+                                 for port in 2 * servers.replicated))
     return [f"{plain:.2f}, {pipelined:.2f}" for plain, pipelined in (durable, single, reads)]
 
 
