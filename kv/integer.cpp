@@ -1,21 +1,19 @@
 #include "kv/integer.hpp"
 
-#include <charconv>
-#include <system_error>
-
 namespace proa::kv {
 
 std::optional<std::int64_t> parse_integer(std::string_view text) {
-  if (text.size() > kIntegerBytesMax) return std::nullopt;  // from_chars reads any number of zeros
-  std::int64_t value = 0;
-  const char* const begin = text.data();
-  const char* const end = begin + text.size();
-  const auto parsed = std::from_chars(begin, end, value);
-  if (parsed.ec != std::errc{} || parsed.ptr != end) return std::nullopt;
-  const bool negative = text.front() == '-';
-  const char first_digit = text[negative ? 1 : 0];
-  if (first_digit == '0' && text.size() > 1) return std::nullopt;  // 007, -0
-  return value;
+  const bool is_negative = text.starts_with('-');
+  const std::string_view digits = text.substr(is_negative ? 1 : 0);
+  if (digits.empty() || digits.size() >= kIntegerBytesMax) return std::nullopt;
+  if (digits.front() == '0' && text.size() > 1) return std::nullopt;  // 007, -0
+  std::uint64_t value = 0;                                            // 19 digits fit
+  for (const char digit : digits) {
+    if (digit < '0' || digit > '9') return std::nullopt;
+    value = value * 10 + static_cast<std::uint64_t>(digit - '0');
+  }
+  if (value > std::uint64_t{INT64_MAX} + (is_negative ? 1 : 0)) return std::nullopt;
+  return static_cast<std::int64_t>(is_negative ? 0 - value : value);
 }
 
 std::optional<std::int64_t> add(std::int64_t a, std::int64_t b) {

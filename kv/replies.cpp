@@ -1,16 +1,40 @@
 #include "kv/replies.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <ranges>
 #include <utility>
 
 #include "kv/floating.hpp"
+#include "kv/integer.hpp"
 #include "proa/base/detail/byte_reader.hpp"
 #include "proa/base/detail/byte_writer.hpp"
 
 namespace proa::kv {
+namespace {
+
+constexpr std::size_t kHeadBytesMax = 1 + kIntegerBytesMax + 2;
+
+char* put_line_end(char* at) {
+  at[0] = '\r';
+  at[1] = '\n';
+  return at + 2;
+}
+
+char* put_head(char* at, char type, auto number) {
+  *at = type;
+  return put_line_end(std::to_chars(at + 1, at + 1 + kIntegerBytesMax, number).ptr);
+}
+
+/// `put` gets the end of the text, and returns the new one. That is faster than several appends.
+void extend(std::string& text, std::size_t bytes_max, const auto& put) {
+  const std::size_t size = text.size();
+  text.resize_and_overwrite(size + bytes_max, [&](char* begin, std::size_t) {
+    return static_cast<std::size_t>(put(begin + size) - begin);
+  });
+}
+
+}  // namespace
 
 std::size_t ReplyBytes::size() const {
   std::size_t bytes = text.size();
@@ -38,11 +62,7 @@ void ReplyWriter::line(char type, std::string_view text) {
 template <class Number>
 void ReplyWriter::head(char type, Number number) {
   if (!is_wanted()) return;
-  std::array<char, 24> text = {type};
-  char* const end = std::to_chars(&text[1], &text[22], number).ptr;
-  end[0] = '\r';
-  end[1] = '\n';
-  into_->text.append(text.data(), static_cast<std::size_t>(end - text.data()) + 2);
+  extend(into_->text, kHeadBytesMax, [&](char* at) { return put_head(at, type, number); });
 }
 
 void ReplyWriter::simple(std::string_view text) { line('+', text); }
@@ -61,8 +81,9 @@ void ReplyWriter::integer(std::int64_t value) { head(':', value); }
 
 void ReplyWriter::bulk(std::string_view value) {
   if (!is_wanted()) return;
-  head('$', value.size());
-  into_->text.append(value).append("\r\n");
+  extend(into_->text, kHeadBytesMax + value.size() + 2, [&](char* at) {
+    return put_line_end(std::ranges::copy(value, put_head(at, '$', value.size())).out);
+  });
 }
 
 void ReplyWriter::bulk(const SharedBytes& value) {

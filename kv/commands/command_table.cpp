@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::size_t kCommandSlots = 2048;
 constexpr std::size_t kCommandNameBytesMax = 64;
+constexpr auto kLowerLetter = [](char letter) { return to_lower(letter); };
 
 std::vector<const Command*> rows_of_families() {
   std::vector<const Command*> rows;
@@ -43,7 +44,8 @@ std::size_t CommandTable::place_of(std::string_view name) const {
     hash = hash * 37 + (static_cast<unsigned char>(letter) | 0x20U);
   for (;; ++hash) {
     const Command* const row = slots_[hash % kCommandSlots];
-    if (row == nullptr || equal_ignoring_case(row->name, name)) return hash % kCommandSlots;
+    if (row == nullptr || std::ranges::equal(row->name, name, {}, {}, kLowerLetter))
+      return hash % kCommandSlots;
   }
 }
 

@@ -1,7 +1,6 @@
 #include "server/redis/request_parser.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 #include "kv/integer.hpp"
@@ -37,14 +36,14 @@ Result<std::optional<Request>> RequestParser::next(ByteView unread) {
 Result<std::optional<std::string_view>> RequestParser::line(ByteView unread, const char* too_big) {
   const std::size_t from = std::max(at_, scanned_);
   const std::size_t until = std::min(unread.size(), at_ + limits_.line_bytes);
-  const void* const found =
-      from < until ? std::memchr(unread.data() + from, '\n', until - from) : nullptr;
-  if (found == nullptr) {
+  std::size_t end = from;
+  while (end < until && unread[end] != std::byte{'\n'})  // most lines are too short for memchr
+    ++end;
+  if (end >= until) {
     if (unread.size() - at_ >= limits_.line_bytes) return malformed(too_big);
     scanned_ = unread.size();
     return std::nullopt;
   }
-  const auto end = static_cast<std::size_t>(static_cast<const std::byte*>(found) - unread.data());
   std::string_view text = text_of(unread.subspan(at_, end - at_));
   if (text.ends_with('\r')) text.remove_suffix(1);
   at_ = end + 1;
