@@ -3,6 +3,7 @@
 namespace proa::kv {
 
 std::optional<std::int64_t> parse_integer(std::string_view text) {
+  if (text.size() > kIntegerBytesMax) return std::nullopt;
   const bool is_negative = text.starts_with('-');
   const std::string_view digits = text.substr(is_negative ? 1 : 0);
   if (digits.empty() || digits.size() >= kIntegerBytesMax) return std::nullopt;

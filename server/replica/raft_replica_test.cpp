@@ -81,6 +81,7 @@ class Replicas : public ::testing::Test {
   testing::SimClusterOptions options() {
     testing::SimClusterOptions options{.seed = 1, .on_disk = false, .wire = testing::Wire::bytes};
     forward_writes(options.config);
+    options.config.level = 1;  // of the first configuration
     options.adjust_config = [this](std::size_t server, Config& config) {
       forward_writes(config, budgets.at(server));
       config.level = levels.at(server);

@@ -33,7 +33,7 @@ class Backup(ProgramTest):
             self.assertEqual(client.pipeline([("WATCH", key), ("MULTI",), ("SET", "k", "w")]),
                              ["OK", "OK", "QUEUED"])
         self.assertEqual(cluster.run("restore", self.directory / "backup", "--yes").returncode, OK)
-        self.assertEqual([client("EXEC") for client in watching], [[], []])  # Client reads nil so
+        self.assertEqual([client("EXEC") for client in watching], [None, None])
         self.assertEqual(cluster.client("n1")("GET", "k"), "v")
 
     def test_a_backup_of_a_live_cluster_becomes_the_data_of_a_new_one(self):
