@@ -25,6 +25,14 @@ OTHER_COMMANDS = (("INCR", "n:__rand_int__"), ("SET", "s:__rand_int__", "value",
                   ("MSET", *("key:__rand_int__", "value") * 10), ("EXISTS", *("key:__rand_int__",) * 10),
                   ("TTL", "s:__rand_int__"), ("INCRBYFLOAT", "f:__rand_int__", "0.1"))
 
+# With `#` as a random number. Each runs on many small collections, and on one large one.
+COLLECTION_COMMANDS = ("HSET h{} # value", "HGET h{} #", "HINCRBY h{} count 1", "HDEL h{} #", "HGETALL h#",
+                       "RPUSH l{} #", "LPUSH l{} #", "LRANGE l{} 0 9", "LMOVE l{} taken LEFT RIGHT",
+                       "LPOP l{}", "SADD m{} m#", "SISMEMBER m{} m#", "SREM m{} m#", "SMEMBERS m#",
+                       "ZADD z{} # m#", "ZSCORE z{} m#", "ZRANGE z{} 0 9 WITHSCORES", "ZREM z{} m#",
+                       "ZRANGEBYSCORE z{} # +inf LIMIT 0 5", "ZPOPMIN z{}", "XADD x{} MAXLEN ~ 9999 * job #",
+                       "XRANGE x{} - + COUNT 10", "SETBIT b{} 77 1", "PFADD p{} #", "PUBLISH c{} message")
+
 
 def run(*words: object) -> None:
     subprocess.run([str(word) for word in words], check=True, stdout=subprocess.DEVNULL,
@@ -71,6 +79,9 @@ def serve_clients(cluster: Cluster, leader: str, follower: str) -> None:
     send(port, 8, 1, 500, "-t", "set,get", "-d", "100000", "-r", "10")
     for command in OTHER_COMMANDS:
         send(port, 20, 8, 20_000, *command)
+    for line in COLLECTION_COMMANDS:
+        for key in ("#", ""):
+            send(port, 20, 8, 10_000, *line.format(key).replace("#", "__rand_int__").split())
     send_batches(cluster.client(leader))
     send(cluster.member(follower).clients, 50, 1, 20_000, "-t", "set,get")
     send(cluster.member(follower).clients, 50, 16, 100_000, "-t", "set,get")
