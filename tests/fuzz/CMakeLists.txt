@@ -42,7 +42,7 @@ endforeach()
 fuzzer(calls DEPS transport server_admin OPTIONS -runs=200000 -max_len=512)
 fuzzer(resp_requests DEPS server_redis
        OPTIONS -runs=200000 -max_len=1200 -dict=${CMAKE_CURRENT_SOURCE_DIR}/resp.dict)
-fuzzer(data_commands DEPS kv server_redis OPTIONS -runs=20000 -max_len=128)
+fuzzer(data_commands DEPS kv OPTIONS -runs=20000 -max_len=128)
 fuzzer(kv_encodings DEPS kv server_replica server_redis OPTIONS -runs=50000 -max_len=256)
 fuzzer(rdb DEPS kv OPTIONS -runs=50000 -max_len=128)
 fuzzer(data_directory DEPS node store testing transport SOURCES machine.hpp stored_files.hpp stored_files.cpp

@@ -9,7 +9,6 @@ namespace {
 
 using redis::RequestResult;
 
-/// Twice RedisServerOptions::open_writes_to_combine.
 constexpr std::size_t kRequests = 128;
 
 bool is_increment(std::size_t position) { return position % 3 != 0; }
