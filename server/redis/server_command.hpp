@@ -9,6 +9,7 @@
 
 #include "kv/commands/command.hpp"
 #include "kv/commands/command_table.hpp"
+#include "kv/replies.hpp"
 
 namespace proa::server {
 
