@@ -4,7 +4,10 @@
 #include <cstdint>
 #include <utility>
 
+#include "server/redis/blocked_clients.hpp"
 #include "server/redis/client_connection.hpp"
+#include "server/redis/subscriptions.hpp"
+#include "server/redis/tracking.hpp"
 
 namespace proa::server {
 
@@ -25,6 +28,12 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     context_->address = streams_->local_address().value;
     context_->started_at = context_->runtime->now();
     context_->saves.last_time = context_->runtime->wall_clock().unix_seconds;
+    context_->events.start(*context_->replica);
+    context_->observers.push_back(context_->monitors);
+    context_->blocked = std::make_shared<BlockedClients>(*context_);
+    context_->events.listen(
+        [&blocked = *context_->blocked](const kv::Events& events) { blocked.on_events(events); });
+    start_pushes();
     end_idle_clients(context_->started_at);
     return streams_->listen([weak = weak_from_this()](std::unique_ptr<Stream> stream) {
       if (const auto self = weak.lock()) self->accept(std::move(stream));
@@ -36,13 +45,14 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     stopping_ = true;
     stopped_ = std::move(stopped);
     for (const auto& [id, connection] : context_->clients)
-      connection->finish();
+      connection->drain();
     if (context_->clients.empty()) report_stopped();
   }
 
   void set_replica(std::shared_ptr<Replica> replica) {
     const std::shared_ptr<Replica> before = std::exchange(context_->replica, std::move(replica));
     before->hand_over(*context_->replica);
+    if (context_->subscriptions != nullptr) context_->subscriptions->on_new_replica();
   }
 
   void close() {
@@ -56,9 +66,20 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
   ServerAddress address() const { return streams_->local_address(); }
 
  private:
+  void start_pushes() {
+    ServerContext& server = *context_;
+    server.tracking = std::make_shared<Tracking>(server);
+    server.subscriptions = std::make_shared<Subscriptions>(server);
+    server.observers.push_back(server.tracking);
+    server.observers.push_back(server.subscriptions);
+    server.events.listen([&server](const kv::Events& events) {
+      server.tracking->on_events(events);  // first, since a gap closes the subscribers
+      server.subscriptions->on_events(events);
+    });
+  }
+
   void accept(std::unique_ptr<Stream> stream) {
     if (stopping_) return;
-    ++context_->counters.connections;
     const std::uint64_t id = ++last_id_;
     std::string remote = stream->remote();
     const Instant now = context_->runtime->now();
@@ -76,12 +97,18 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     if (const std::string_view why = access.refusal_of(address); !why.empty()) {
       if (!std::exchange(has_denied_, true))
         context_->log(LogLevel::warn, "client " + address + " is refused: " + std::string{why});
-      return connection->refuse(why);
+      return reject(*connection, why);
     }
     if (context_->clients.size() > context_->options.clients_max) {
-      return connection->refuse("ERR max number of clients reached");
+      return reject(*connection, "ERR max number of clients reached");
     }
+    ++context_->counters.connections;
     connection->start();
+  }
+
+  void reject(ClientConnection& connection, std::string_view error) {
+    ++context_->counters.rejected_connections;
+    connection.refuse(error);
   }
 
   void on_closed(std::uint64_t id) {
@@ -96,7 +123,9 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     const Instant now = context_->runtime->now();
     Instant next = now + idle_max;
     for (const auto& [id, connection] : context_->clients) {
-      const bool is_waiting = connection->awaits_answer() || connection->awaits_pause_end();
+      const bool is_waiting = connection->awaits_answer() || connection->awaits_pause_end() ||
+                              connection->session().is_subscribed ||
+                              context_->monitors->contains(id);
       if (is_waiting) continue;
       connection->notice_slow_reading();
       const Instant due = connection->session().active_at + idle_max;

@@ -1,7 +1,6 @@
 #include "server/redis/request_parser.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 #include "kv/integer.hpp"
@@ -27,42 +26,44 @@ std::optional<std::int64_t> number_in(std::string_view line) {
 
 }  // namespace
 
-Result<std::optional<Request>> RequestParser::next(const SharedBytes& unread) {
+Result<std::optional<Request>> RequestParser::next(ByteView unread) {
   if (unread.empty()) return std::nullopt;
   if (!refusal_.empty()) return skip(unread);
-  return unread.data()[0] == std::byte{'*'} ? array(unread) : inline_command(unread);
+  return unread[0] == std::byte{'*'} ? array(unread) : inline_command(unread);
 }
 
 /// The line at at_, without its end. std::nullopt: it is not complete.
 Result<std::optional<std::string_view>> RequestParser::line(ByteView unread, const char* too_big) {
   const std::size_t from = std::max(at_, scanned_);
   const std::size_t until = std::min(unread.size(), at_ + limits_.line_bytes);
-  const void* const found =
-      from < until ? std::memchr(unread.data() + from, '\n', until - from) : nullptr;
-  if (found == nullptr) {
+  std::size_t end = from;
+  while (end < until && unread[end] != std::byte{'\n'})  // most lines are too short for memchr
+    ++end;
+  if (end >= until) {
     if (unread.size() - at_ >= limits_.line_bytes) return malformed(too_big);
     scanned_ = unread.size();
     return std::nullopt;
   }
-  const auto end = static_cast<std::size_t>(static_cast<const std::byte*>(found) - unread.data());
   std::string_view text = text_of(unread.subspan(at_, end - at_));
   if (text.ends_with('\r')) text.remove_suffix(1);
   at_ = end + 1;
   return text;
 }
 
-RequestParser::Outcome RequestParser::inline_command(const SharedBytes& unread) {
+RequestParser::Outcome RequestParser::inline_command(ByteView unread) {
   PROA_TRY(const auto text, line(unread, "too big inline request"));
   if (!text) return std::nullopt;
   auto words = split_words(*text);
   if (!words) return malformed("unbalanced quotes in request");
   Request request = finish(unread);
-  for (std::string& word : *words)
-    request.arguments.push_back(SharedBytes::take(std::move(word)));
+  auto owner = std::make_shared<const std::vector<std::string>>(*std::move(words));
+  views_.assign(owner->begin(), owner->end());
+  request.arguments = views_;
+  request.owner = std::move(owner);
   return request;
 }
 
-RequestParser::Outcome RequestParser::array(const SharedBytes& unread) {
+RequestParser::Outcome RequestParser::array(ByteView unread) {
   PROA_TRY(const bool counted, read_count(unread));
   if (!counted) return std::nullopt;
   while (arguments_.size() < *count_) {
@@ -181,13 +182,18 @@ RequestParser::Outcome RequestParser::skip(ByteView unread) {
   return request;
 }
 
-Request RequestParser::finish(const SharedBytes& unread) {
-  Request request{.bytes = at_};
-  request.arguments.reserve(arguments_.size());
+Request RequestParser::finish(ByteView unread) {
+  views_.clear();
   for (const Piece& piece : arguments_)
-    request.arguments.push_back(unread.slice(piece.offset, piece.bytes));
+    views_.push_back(text_of(unread.subspan(piece.offset, piece.bytes)));
+  Request request{.bytes = at_, .arguments = views_};
   reset();
   return request;
+}
+
+void RequestParser::shrink() {
+  views_.clear();
+  if (views_.capacity() > kKeptArgumentsMax) views_.shrink_to_fit();
 }
 
 void RequestParser::reset() {

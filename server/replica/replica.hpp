@@ -3,16 +3,19 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "kv/memory_need.hpp"
-#include "kv/query.hpp"
-#include "kv/reply.hpp"
+#include "kv/events.hpp"
+#include "kv/replies.hpp"
+#include "kv/settings.hpp"
+#include "kv/store.hpp"
 #include "proa/base/fn.hpp"
 #include "proa/base/result.hpp"
 #include "proa/node/status.hpp"
+#include "server/replica/topic.hpp"
 
 namespace proa::server {
 
@@ -27,26 +30,32 @@ struct WaitingLimits {
   std::size_t bytes_max = std::size_t{256} << 20;  ///< of commands and keys
 };
 
-using ReplyDone = Fn<void(Result<kv::Reply>)>;
+using ReplyDone = Fn<void(Result<kv::Replies>)>;
 
-/// A command to replicate, encoded with kv::encode_command.
+/// An encoded kv::Batch that becomes an entry of the log.
 struct Write {
-  SharedBytes command = {};
+  SharedBytes batch = {};
   ReplyDone done = {};
-  /// Writes with the same number are executed in the order of the calls; the others may change
-  /// places when the leader changes.
+  /// Below 2^63. Its writes keep their order if each follows the end or the withdrawal of the last.
   std::uint64_t client = 0;
-  std::size_t requests = 1;  ///< of the client, which the command combines
-  /// Nothing: it depends on the store. With it the replica need not decode the command.
-  std::optional<kv::MemoryNeed> need = {};
+  std::size_t commands = 1;
 };
+
+/// An encoded kv::Batch that changes nothing. If its replies are long, only its first commands are
+/// answered.
 struct Read {
-  kv::Query query = {};
+  enum class From : std::uint8_t {
+    any_store,
+    /// This server has then applied all writes that were acknowledged before the call, and has
+    /// passed their events on. Only so the replies have Replies::wait.
+    own_store,
+    own_store_at_once  ///< asks no other server, so it may be outdated
+  };
+  SharedBytes batch = {};
   ReplyDone done = {};
-  /// Set if the reply may be a large copy. When a batch has made enough such replies, the replica
-  /// calls this with the rest of the batch, from this read on, instead of answering it. The caller
-  /// passes the reads to Replica::read again when it has room. Runs on the loop.
-  Fn<void(std::vector<Read>)> give_back = {};
+  std::size_t commands = 1;
+  bool is_fast = false;  ///< all its commands are
+  From from = From::any_store;
 };
 
 /// The cluster as this server sees it, for INFO and ROLE.
@@ -59,26 +68,23 @@ struct ReplicaStatus {
   LogIndex commit_index = {};
   LogIndex applied_index = {};
   std::size_t servers = 0;
-  std::uint64_t keys = 0;
+  kv::Store::Figures store = {};
   std::uint64_t forwarded_writes = 0;
   std::uint64_t forwarded_reads = 0;
   std::size_t voters = 0;
-  std::uint64_t expiring_keys = 0;  ///< keys that have a deadline
-  std::uint64_t expired_keys = 0;   ///< removed since the start of the server
-  std::size_t followers = 0;        ///< of a leader: those that answered within a heartbeat timeout
+  std::size_t followers = 0;  ///< of a leader: those that answered within a heartbeat timeout
 };
 
 /// The replicated store, as the Redis server uses it. Threads: the loop.
 class Replica {
  public:
   virtual ~Replica() = default;
-  /// Each `done` runs once, on the loop, never inside this call. Writes of a client that are
-  /// executed take effect in the order of the calls and, within a batch, in its order. Without a
-  /// leader they wait for one. After an error, Error::outcome says whether the write may have been
+  /// Each `done` runs once, on the loop, never inside this call. Without a leader the write waits
+  /// for one. After an error, Error::outcome says whether the write may have been
   /// executed. The caller limits the time.
-  virtual void write(std::vector<Write> batch) = 0;
+  virtual void write(Write write) = 0;
   /// The open writes of this client that have not left this server soon end with
-  /// Outcome::not_executed.
+  /// Outcome::not_executed. The others are not sent again.
   virtual void withdraw(std::uint64_t /*client*/) {}
   /// The refusal for a request that has waited for too long.
   virtual Error cause_of_delay() const {
@@ -87,12 +93,19 @@ class Replica {
                    "hang; proa status shows which servers are behind");
   }
   /// Linearizable: each reply includes every write that any server acknowledged before the call.
-  /// The reads of a batch take effect in its order; open batches may overtake each other.
-  virtual void read(std::vector<Read> batch) = 0;
+  /// Open reads may overtake each other.
+  virtual void read(Read read) = 0;
+  /// `listener` runs on the loop, and gets at least what `set_interest` has asked for.
+  virtual void set_listener(Fn<void(const kv::Events&)> listener) = 0;
+  /// It holds for all entries that a later read from the own store does not see.
+  virtual void set_interest(kv::Interest interest) = 0;
+  virtual std::shared_ptr<const kv::Settings> settings() const = 0;  ///< as applied here
   virtual ReplicaStatus status() const = 0;
   virtual bool leads() const { return status().role == Role::leader; }
   /// An estimate of the memory that keys and values use on this server. Quick.
   virtual std::uint64_t stored_bytes() const { return 0; }
+  /// For stored_bytes, by CONFIG SET or by the settings of this server; 0: none.
+  virtual std::uint64_t memory_limit() const { return 0; }
   /// Bytes of the requests that other servers have sent and that are not answered yet.
   virtual std::uint64_t forwarded_bytes() const { return 0; }
   /// Stores a snapshot on this server, unless the last one has everything. A follower catches up
@@ -101,7 +114,19 @@ class Replica {
   virtual void snapshot(Fn<void(Result<void>)> done) {
     done(refused(Errc::not_leader, "this server is starting"));
   }
-  /// `next` gets all later requests. Passes those on that wait here.
+  /// So many clients of this server now listen to the topic. The leader is told soon.
+  virtual void set_subscribers(TopicKind /*kind*/, const std::string& /*name*/,
+                               std::uint32_t /*count*/) {}
+  // These two try once, and `done` may run inside the call. Errors: unsupported_by_leader, at
+  // level 1; after others the caller may try again.
+  /// `done` gets no replies, once the leader has all that was set.
+  virtual void confirm_subscribers(ReplyDone done) { done(fail(cause_of_delay())); }
+  /// `done` gets what SubscriberCounts::answer says of the whole cluster.
+  virtual void count_subscribers(const SharedBytes& /*questions*/, ReplyDone done) {
+    done(fail(cause_of_delay()));
+  }
+  /// `next` gets all later requests. Passes those on that wait here, the listener and the
+  /// interest.
   virtual void hand_over(Replica& /*next*/) {}
 };
 

@@ -1,9 +1,10 @@
 #include "tests/redis/campaign_restores.hpp"
 
+#include <format>
 #include <memory>
 #include <utility>
 
-#include "kv/detail/test_support.hpp"
+#include "kv/test_entries.hpp"
 
 namespace proa::redis {
 namespace {
@@ -31,8 +32,10 @@ class Backup final : public ByteSource {
   static std::string bytes_of(std::uint64_t number, const std::vector<std::string>& keys) {
     kv::Store store;
     const std::string value = value_of(number);
-    for (const std::string& key : keys)
-      kv::apply(store, kv::SetCommand{.key = view_of(key), .value = view_of(value)}, {number});
+    for (const std::string& key : keys) {
+      const std::string line = std::format("SET {} {}", key, value);
+      PROA_ASSERT(kv::apply_entry(store, kv::batch_of_lines({line}), number).has_value());
+    }
     return kv::snapshot_of(store);
   }
 
@@ -71,7 +74,8 @@ void CampaignRestores::restore() {
   if (!leader) return;
   restores_[number] = {.called = cluster_.scheduler().now()};
   auto backup = std::make_unique<Backup>(number, keys_);
-  const SnapshotMeta meta{.last = {.index = {number}}, .size = backup->size()};
+  SnapshotMeta meta{.last = {.index = {number}}, .size = backup->size()};
+  meta.configuration.configuration.level = kv::kLevel;
   cluster_.invariants().restore_asked(*leader);
   cluster_.raft(*leader)
       ->restore(meta, std::move(backup))
