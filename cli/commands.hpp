@@ -23,6 +23,8 @@ void add_member(CLI::App& app, Run& run);
 void add_recover(CLI::App& app, Run& run);
 void add_leader(CLI::App& app, Run& run);
 void add_tls(CLI::App& app, Run& run);
+void add_import(CLI::App& app, Run& run);
+void add_export(CLI::App& app, Run& run);
 void add_backup(CLI::App& app, Run& run);  ///< and restore and snapshot
 
 }  // namespace proa::cli

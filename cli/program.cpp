@@ -53,6 +53,8 @@ int run_program(int argc, char** argv) {
   add_recover(app, run);
   add_leader(app, run);
   add_backup(app, run);
+  add_import(app, run);
+  add_export(app, run);
   add_tls(app, run);
   add_version(app, run);
   try {

@@ -34,7 +34,7 @@ proa_library(kv
           rdb/checksum.cpp rdb/dump.cpp rdb/elements.cpp rdb/format.cpp rdb/intset.cpp rdb/listpack.cpp
           rdb/lzf.cpp rdb/reader.cpp rdb/stream_reader.cpp rdb/stream_writer.cpp rdb/value_reader.cpp
           rdb/value_writer.cpp rdb/writer.cpp rdb/ziplist.cpp
-  LINK    Boost::headers
+  LINK    Boost::headers Boost::json OpenSSL::Crypto PkgConfig::proa_luajit
   TESTS   decimal_test.cpp events_test.cpp eviction_test.cpp expiry_test.cpp integer_test.cpp
           many_keys_test.cpp pattern_test.cpp replicas_test.cpp replies_test.cpp snapshot_test.cpp
           store_test.cpp watch_test.cpp

@@ -65,7 +65,8 @@ Result<void> Batch::decode(ByteView bytes) {
   return from.finish_stored();
 }
 
-BatchWriter::BatchWriter(std::uint64_t origin, std::span<const WatchedKey> watched) {
+BatchWriter::BatchWriter(std::uint64_t origin, std::span<const WatchedKey> watched,
+                         std::string_view) {
   writer_.u8(kBatchVersion).varint(kLevel).varint(origin).varint(watched.size());
   for (const WatchedKey& one : watched)
     writer_.u8(one.database)

@@ -48,7 +48,8 @@ struct Batch {
     std::uint32_t count = 0;
   };
 
-  std::uint64_t origin = 0;              ///< tells a client its own changes; 0 unless it needs that
+  std::uint64_t origin = 0;    ///< tells a client its own changes; 0 unless it needs that
+  std::string_view user = {};  ///< whose rights hold in scripts; only a batch with kScript has one
   std::vector<WatchedKey> watched = {};  ///< if one has changed, no command runs
   std::vector<Step> steps = {};
   std::vector<std::string_view> arguments = {};
@@ -63,7 +64,9 @@ struct Batch {
 
 class BatchWriter {
  public:
-  explicit BatchWriter(std::uint64_t origin = 0, std::span<const WatchedKey> watched = {});
+  /// A batch that has a command with kScript needs a `user`, and no other batch has one.
+  explicit BatchWriter(std::uint64_t origin = 0, std::span<const WatchedKey> watched = {},
+                       std::string_view user = {});
 
   void add(Context context, Args args);
   std::size_t commands() const { return commands_; }

@@ -33,6 +33,8 @@ struct Settings {
   bool keyevent_events = false;     ///< E
   std::int64_t slow_microseconds = 10000;
   std::uint64_t slow_commands_max = 128;
+  /// A script that takes longer is ended. Redis's busy-reply-threshold and lua-time-limit.
+  std::uint64_t script_milliseconds_max = 2000;
   /// By Redis's names, as CONFIG GET has them. Only those that were set; for snapshots and digests.
   std::map<std::string, std::string> changed = {};
 

@@ -220,6 +220,7 @@ void Store::publish(const State& state) {
   published_.with([&](Published& published) {
     published.figures = figures;
     published.settings = state.databases.settings;
+    published.users = state.databases.definitions.of(Defined::user);
   });
 }
 
@@ -373,6 +374,10 @@ std::uint64_t Store::restores() const {
 
 std::shared_ptr<const Settings> Store::settings() const {
   return published_.with([](const Published& published) { return published.settings; });
+}
+
+std::shared_ptr<const Hash> Store::users() const {
+  return published_.with([](const Published& published) { return published.users; });
 }
 
 std::optional<Error> Store::failure() const {

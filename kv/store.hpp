@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kv/batch.hpp"
+#include "kv/definitions.hpp"
 #include "kv/events.hpp"
 #include "kv/limits.hpp"
 #include "kv/replies.hpp"
@@ -138,6 +139,7 @@ class Store final : public Fsm {
   std::uint64_t bytes() const;
   std::uint64_t restores() const;
   std::shared_ptr<const Settings> settings() const;
+  std::shared_ptr<const Hash> users() const;  ///< see Definitions::of
 
   std::optional<Error> failure() const;
 
@@ -145,6 +147,7 @@ class Store final : public Fsm {
   struct Published {
     Figures figures = {};
     std::shared_ptr<const Settings> settings = {};
+    std::shared_ptr<const Hash> users = {};
   };
   void serve(State& state, Fn<void(Reader&)>& use) const;
   void publish(const State& state);

@@ -14,6 +14,8 @@
 
 namespace proa::kv {
 
+class ScriptHost;
+
 /// One command with all that its function needs. The function writes exactly one reply.
 ///
 /// Its effect may depend only on the arguments, the data, Keyspace::now and `random`: never on
@@ -27,6 +29,7 @@ struct Call {
   ReplyWriter& reply;
   Random random;  ///< in an entry the same on every server
   std::optional<Wait> waits = {};
+  ScriptHost* host = nullptr;  ///< only with kScript; such a command changes data only through it
 
   /// Whether the argument exists and is this word, in upper or lower case.
   bool is(std::size_t at, std::string_view word) const {

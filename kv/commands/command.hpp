@@ -35,6 +35,8 @@ inline constexpr Flags kLogged = 1U << 24;     ///< an entry, although it change
 inline constexpr Flags kInternal = 1U << 25;   ///< only servers send it
 inline constexpr Flags kCopies = 1U << 26;     ///< may add as much memory as its keys have
 inline constexpr Flags kDangerous = 1U << 27;  ///< in that category of access, without kAdmin
+/// Runs Lua and has Call::host. It never runs in `apply`: the log gets its reply and its writes.
+inline constexpr Flags kScript = 1U << 28;
 
 /// In Redis's documentation. It also gives the category of access.
 enum class Group : std::uint8_t {
@@ -51,7 +53,10 @@ enum class Group : std::uint8_t {
   pubsub,
   transactions,
   connection,
-  server
+  server,
+  scripting,
+  cluster,
+  sentinel
 };
 
 /// Which arguments are keys: a range, and then those that the other members name.

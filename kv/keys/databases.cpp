@@ -19,7 +19,7 @@ void Databases::tidy() {
 }
 
 std::uint64_t Databases::bytes() const {
-  std::uint64_t sum = 0;
+  std::uint64_t sum = definitions.bytes();
   for (const Table& table : used())
     sum += table.bytes();
   return sum;

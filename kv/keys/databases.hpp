@@ -8,6 +8,7 @@
 #include <span>
 #include <vector>
 
+#include "kv/definitions.hpp"
 #include "kv/keys/table.hpp"
 #include "kv/limits.hpp"
 #include "kv/settings.hpp"
@@ -20,6 +21,7 @@ struct StoreFacts {
   std::optional<UnixTime> log_time = {};  ///< absent before the first entry of version 2 or more
   bool has_batches = false;               ///< an entry of version 3 was applied
   std::shared_ptr<const Settings> settings = std::make_shared<const Settings>();
+  Definitions definitions = {};
 };
 
 /// The replicated state at one moment. Threads: as TableImage.

@@ -40,6 +40,11 @@ Keyspace::Needs Keyspace::end() {
   return needs_;
 }
 
+void Keyspace::end_inner_command(ReplyWriter& next_reply) {
+  end();
+  turn_.reply = &next_reply;
+}
+
 void Keyspace::select(std::uint8_t database) {
   PROA_ASSERT(database < kDatabases);
   turn_.database = database;
@@ -394,6 +399,12 @@ const Settings& Keyspace::settings() const { return *databases_.settings; }
 
 void Keyspace::set_settings(Settings settings) {
   if (may_change()) databases_.settings = std::make_shared<const Settings>(std::move(settings));
+}
+
+const Definitions& Keyspace::definitions() const { return databases_.definitions; }
+
+Definitions* Keyspace::definitions_to_change() {
+  return may_change() ? &databases_.definitions : nullptr;
 }
 
 void Keyspace::publish(std::string_view channel, std::string_view text, bool is_sharded) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kv/data/value.hpp"
+#include "kv/definitions.hpp"
 #include "kv/events.hpp"
 #include "kv/keys/record.hpp"
 #include "kv/keys/table.hpp"
@@ -34,6 +35,8 @@ class Keyspace {
   UnixTime now() const { return turn_.now; }
   std::uint8_t database() const { return turn_.database; }
   void select(std::uint8_t database);  ///< until the command ends
+  /// For a command that runs others: ends one of them, so that the next may begin.
+  void end_inner_command(ReplyWriter& next_reply);
 
   /// nullptr: there is no such key. It counts as a use of the key; `peek` does not.
   const Record* find(std::string_view key);
@@ -80,6 +83,8 @@ class Keyspace {
   Garbage& garbage();  ///< for ranges that a command erases
   const Settings& settings() const;
   void set_settings(Settings settings);
+  const Definitions& definitions() const;
+  Definitions* definitions_to_change();  ///< nullptr in a read
   void publish(std::string_view channel, std::string_view text, bool is_sharded);
   // For OBJECT. They differ between the servers, so only replies may depend on them.
   std::int64_t idle_seconds(const Record& record) const {

@@ -19,6 +19,7 @@ constexpr std::uint32_t kVersionWithTime = 2;
 constexpr std::uint32_t kVersionWithTypes = 3;
 constexpr std::size_t kHeaderBytes = 20;
 constexpr std::size_t kHeaderBytesWithTime = 16;  ///< after the others
+constexpr std::uint8_t kDefinitionRecord = 252;
 constexpr std::uint8_t kSettingRecord = 253;
 constexpr std::uint8_t kDatabaseRecord = 254;
 constexpr std::uint8_t kDeletedKeyRecord = 255;
@@ -89,6 +90,7 @@ class SnapshotLoader {
     if (type == kDeletedKeyRecord && all.log_time) return read_deleted_key();
     if (all.has_batches) {
       if (type <= std::to_underlying(Type::stream)) return read_key(static_cast<Type>(type));
+      if (type == kDefinitionRecord) return read_definition();
       if (type == kSettingRecord) return read_setting();
       if (type == kDatabaseRecord) return read_database();
     }
@@ -109,6 +111,15 @@ class SnapshotLoader {
   Result<LogIndex> read_index() {
     PROA_TRY(const std::uint64_t index, read_number(Record::kModifiedMax.value));
     return std::max(LogIndex{index}, changed_at_);
+  }
+
+  Result<void> read_definition() {
+    PROA_TRY(const std::uint64_t kind, read_number(kDefinedKinds - 1));
+    PROA_TRY(const std::string_view piece, from_.next());
+    const std::string name{piece};
+    PROA_TRY(const std::string_view text, from_.next());
+    state_.databases.definitions.set(static_cast<Defined>(kind), name, text);
+    return {};
   }
 
   Result<void> read_setting() {
@@ -237,6 +248,13 @@ Result<void> write_snapshot(const DatabasesImage& image, SnapshotSink& sink) {
     to.bytes().u8(kSettingRecord);
     to.add(name);
     to.add(value);
+  }
+  for (std::uint8_t kind = 0; kind < kDefinedKinds; ++kind) {
+    image.definitions.for_each(Defined{kind}, [&](std::string_view name, std::string_view text) {
+      to.bytes().u8(kDefinitionRecord).varint(kind);
+      to.add(name);
+      to.add(text);
+    });
   }
   for (std::size_t database = 0; database < image.tables.size(); ++database) {
     const TableImage& table = image.tables[database];

@@ -29,6 +29,7 @@ namespace proa::kv {
 //     0         a string: the index of the entry that last changed it; from version 2 its deadline
 //               in Unix milliseconds, or 0; its name; its value
 //     1 to 5    from version 3, a collection of that Type: the same, with its pieces as the value
+//     252       from version 3, a definition: its kind, see Defined; its name; its text
 //     253       from version 3, a setting: its name and its value. Such records come first
 //     254       from version 3: the number of the database of the next records; its
 //               DeletedKeys::forgotten; the index of its last SWAPDB

@@ -49,6 +49,15 @@ std::uint64_t digest_of(const DatabasesImage& image) {
     hash.add(value);
     sum += hash.mixed();
   }
+  for (std::uint8_t kind = 0; kind < kDefinedKinds; ++kind) {
+    image.definitions.for_each(Defined{kind}, [&](std::string_view name, std::string_view text) {
+      PieceHash hash;
+      hash.add_number(UINT64_MAX - 1 - kind);
+      hash.add(name);
+      hash.add(text);
+      sum += hash.mixed();
+    });
+  }
   for (std::size_t database = 0; database < image.tables.size(); ++database) {
     image.tables[database].shards.visit_from(0, [&](std::uint32_t, const Record& record) {
       if (!record.has_expired(now)) sum += hash_of_record(record, database);

@@ -38,6 +38,15 @@ class Responses {
   virtual void set(std::size_t position, std::any response) = 0;
 };
 
+/// Fsm::draft tells here what the log gets. Commands that it does not replace stay as they are.
+class Drafts {
+ public:
+  virtual ~Drafts() = default;
+  virtual void replace(std::size_t position, SharedBytes command) = 0;
+  /// The commands from `position` on wait for a later round. It is at least 1.
+  virtual void end_before(std::size_t position) = 0;
+};
+
 /// The application's state machine. The result of apply must depend only on the state and the
 /// commands. An exception from any of its functions ends the process; the log and standard error
 /// have its text. Threads: the fsm lane, one call at a time. Snapshot::write_to runs on the
@@ -97,6 +106,17 @@ class Fsm {
   /// True if restore checks all bytes before it uses them, and changes nothing when it fails.
   /// The snapshot store then need not read a snapshot first to check it.
   virtual bool restore_detects_damage() const { return false; }
+
+  /// Whether the leader must call `draft` for this command, also for a forwarded one. It looks only
+  /// at the bytes, and is quick. Threads: the loop, beside the other calls.
+  virtual bool needs_draft(ByteView /*command*/) const { return false; }
+  /// Runs on the leader alone, before it appends `round`, and replaces commands whose effect would
+  /// differ between the servers by their results. It must leave the state as it was.
+  ///
+  /// All earlier entries are applied. The round is appended with exactly these indexes, this term
+  /// and this time, or not at all; then its commands may be drafted again. So a command must be
+  /// drafted on the state that those before it will leave. Callers get the responses of `apply`.
+  virtual void draft(std::span<const Committed> /*round*/, Drafts& /*drafts*/) {}
 
   using DigestTask = Fn<Result<std::uint64_t>()>;
   /// Returns a task that hashes the present state, or none. Quick, because apply waits for it. The

@@ -35,8 +35,8 @@ constexpr auto kFlagNames =
 /// By kv::Group.
 constexpr auto kGroupNames = std::to_array<std::string_view>(
     {"generic", "string", "list", "set", "sorted-set", "hash", "stream", "bitmap", "hyperloglog",
-     "geo", "pubsub", "transactions", "connection", "server"});
-static_assert(kGroupNames.size() == std::to_underlying(kv::Group::server) + 1);
+     "geo", "pubsub", "transactions", "connection", "server", "scripting", "cluster", "sentinel"});
+static_assert(kGroupNames.size() == std::to_underlying(kv::Group::sentinel) + 1);
 
 /// The categories of access that do not follow from the row.
 constexpr auto kSpecialCategories = std::to_array<std::pair<std::string_view, std::string_view>>(

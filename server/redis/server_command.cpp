@@ -16,9 +16,10 @@ namespace proa::server {
 namespace {
 
 constexpr std::array kServerFamilies = {
-    &blocking_commands,   &client_commands,   &command_commands,    &config_commands,
-    &connection_commands, &info_commands,     &server_commands,     &slow_log_commands,
-    &subscribe_commands,  &tracking_commands, &transaction_commands};
+    &acl_commands,         &blocking_commands, &client_commands,     &cluster_commands,
+    &command_commands,     &config_commands,   &connection_commands, &info_commands,
+    &script_kill_commands, &sentinel_commands, &server_commands,     &slow_log_commands,
+    &subscribe_commands,   &sync_commands,     &tracking_commands,   &transaction_commands};
 
 /// The server's rows lie in one array, so the address of a row tells its command.
 struct OwnCommands {

@@ -36,15 +36,20 @@ struct ServerCommand {
 };
 
 // Each function returns the rows of the file with its name.
+std::span<const ServerCommand> acl_commands();
 std::span<const ServerCommand> blocking_commands();
 std::span<const ServerCommand> client_commands();
+std::span<const ServerCommand> cluster_commands();
 std::span<const ServerCommand> command_commands();
 std::span<const ServerCommand> config_commands();
 std::span<const ServerCommand> connection_commands();
 std::span<const ServerCommand> info_commands();
+std::span<const ServerCommand> script_kill_commands();
+std::span<const ServerCommand> sentinel_commands();
 std::span<const ServerCommand> server_commands();
 std::span<const ServerCommand> slow_log_commands();
 std::span<const ServerCommand> subscribe_commands();
+std::span<const ServerCommand> sync_commands();
 std::span<const ServerCommand> tracking_commands();
 std::span<const ServerCommand> transaction_commands();
 

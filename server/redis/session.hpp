@@ -43,6 +43,7 @@ struct Session {
   Instant began_at = {};
   Instant active_at = {};    ///< when bytes were last received or sent
   bool needs_login = false;  ///< by AUTH or HELLO
+  std::string user_name = "default";
   kv::Protocol protocol = kv::Protocol::resp2;
   std::uint8_t database = 0;
   std::uint64_t origin = 0;  ///< see kv::Batch::origin

@@ -100,6 +100,8 @@ class Replica {
   /// It holds for all entries that a later read from the own store does not see.
   virtual void set_interest(kv::Interest interest) = 0;
   virtual std::shared_ptr<const kv::Settings> settings() const = 0;  ///< as applied here
+  /// As applied here, see kv::Definitions::of. nullptr: this server has no data yet.
+  virtual std::shared_ptr<const kv::Hash> users() const { return nullptr; }
   virtual ReplicaStatus status() const = 0;
   virtual bool leads() const { return status().role == Role::leader; }
   /// An estimate of the memory that keys and values use on this server. Quick.

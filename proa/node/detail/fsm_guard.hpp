@@ -51,6 +51,12 @@ class FsmGuard final : public Fsm {
     return guard(*logger_, "restore_detects_damage",
                  [&] { return inner_->restore_detects_damage(); });
   }
+  bool needs_draft(ByteView command) const override {
+    return guard(*logger_, "needs_draft", [&] { return inner_->needs_draft(command); });
+  }
+  void draft(std::span<const Committed> round, Drafts& drafts) override {
+    guard(*logger_, "draft", [&] { inner_->draft(round, drafts); });
+  }
   DigestTask digest() override {
     DigestTask task = guard(*logger_, "digest", [&] { return inner_->digest(); });
     if (!task) return {};

@@ -1,0 +1,7 @@
+#include "kv/commands/families.hpp"
+
+namespace proa::kv {
+
+std::span<const Command> user_commands() { return {}; }
+
+}  // namespace proa::kv

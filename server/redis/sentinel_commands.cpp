@@ -1,0 +1,7 @@
+#include "server/redis/server_command.hpp"
+
+namespace proa::server {
+
+std::span<const ServerCommand> sentinel_commands() { return {}; }
+
+}  // namespace proa::server
