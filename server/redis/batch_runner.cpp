@@ -45,7 +45,7 @@ void BatchRunner::send() {
 }
 
 void BatchRunner::submit() {
-  SharedBytes encoded = batch_.encode(part_, session_.origin);
+  SharedBytes encoded = batch_.encode(part_, session_);
   if (!part_.counts_subscribers) return submit(std::move(encoded), await_answer());
   state_ = State::awaits_turn;
   auto on_counted = [weak = session_.connection->weak_from_this(), this, ticket = ticket_,
@@ -75,7 +75,8 @@ void BatchRunner::submit(SharedBytes encoded, ReplyDone done) {
     replica.read({.batch = std::move(encoded),
                   .done = std::move(done),
                   .commands = part_.commands,
-                  .is_fast = batch_.is_fast(part_)});
+                  .is_fast = batch_.is_fast(part_),
+                  .has_script = part_.has_script});
   }
 }
 
@@ -117,9 +118,8 @@ void BatchRunner::pass_answer() {
 void BatchRunner::pass_replies(kv::Replies replies) {
   using End = kv::Replies::End;
   if (replies.end == End::out_of_memory) return batch_.on_out_of_memory(part_);
-  const std::size_t needed = part_.is_entry ? part_.commands : part_.first_commands;
   if (replies.end == End::watched_changed ? !batch_.has_watched_keys()
-                                          : replies.all.size() < needed) {
+                                          : !batch_.may_end_after(part_, replies.all.size())) {
     return pass_failure({.code = Errc::protocol_error,
                          .outcome = part_.is_entry ? Outcome::unknown : Outcome::not_executed,
                          .detail = "the leader has sent too few replies"});
@@ -127,6 +127,8 @@ void BatchRunner::pass_replies(kv::Replies replies) {
   if (part_.slow_reads > 0) batch_.on_answered(part_, replies.bytes.size());
   if (part_.is_entry) drop_refused_reads(replies, part_.commands_to_last_write);
   clock_.on_executed(batch_.front().arrived_at, std::max<std::size_t>(replies.all.size(), 1));
+  // The requests behind a script do not pay for its time.
+  if (part_.has_script) clock_.restart(session_.server->runtime->now());
   order_.begin(std::move(replies), part_);
   order_.go_on();
 }

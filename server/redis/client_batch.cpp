@@ -59,11 +59,11 @@ ClientBatch::Part ClientBatch::next_part() const {
     ++part.requests;
     if (request.lacks_memory) continue;
     part.slow_reads += request.slow_reads;
-    if (part.commands == 0) part.first_commands = request.replies;
     part.commands += request.replies;
     part.bytes += request.bytes;
     if (request.is_entry()) part.commands_to_last_write = part.commands;
     part.is_entry = part.is_entry || request.is_entry();
+    part.has_script = part.has_script || request.has_script();
     part.counts_subscribers = part.counts_subscribers || (request.flags & kv::kPubSub) != 0;
     part.needs_store = part.commands > 0 || watched_.size() > 0;
   }
@@ -78,8 +78,9 @@ bool ClientBatch::is_fast(const Part& part) const {
   });
 }
 
-SharedBytes ClientBatch::encode(const Part& part, std::uint64_t origin) const {
-  kv::BatchWriter writer{origin, watched_.views()};
+SharedBytes ClientBatch::encode(const Part& part, const Session& session) const {
+  const std::string_view user = part.has_script ? session.user_name : std::string_view{};
+  kv::BatchWriter writer{session.origin, watched_.views(), user};
   for (const BatchedRequest& request : open().first(part.requests)) {
     if (request.lacks_memory) continue;
     std::size_t left = request.replies;
@@ -91,6 +92,15 @@ SharedBytes ClientBatch::encode(const Part& part, std::uint64_t origin) const {
     }
   }
   return writer.take();
+}
+
+bool ClientBatch::may_end_after(const Part& part, std::size_t replies) const {
+  if (replies >= part.commands) return true;
+  if (replies == 0 || (part.is_entry && !part.has_script)) return false;
+  std::size_t end = 0;
+  for (auto request = open().begin(); end < replies; ++request)
+    if (!request->lacks_memory) end += request->replies;
+  return end == replies;
 }
 
 // The leader refuses a part as a whole. So the requests go on with one, and the parts double while

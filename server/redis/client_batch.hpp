@@ -36,13 +36,14 @@ struct BatchedRequest {
   std::size_t text_end = 0;    ///< of the known replies before it
 
   bool is_entry() const { return (flags & (kv::kWrite | kv::kLogged)) != 0; }
+  bool has_script() const { return (flags & kv::kScript) != 0; }
   bool adds_data() const { return (flags & kv::kDenyOom) != 0 && !lacks_memory; }
   bool may_free_memory() const { return is_entry() && (flags & kv::kDenyOom) == 0; }
 };
 
 /// The requests that a connection has handled together, and the known replies between them. The
-/// replica mostly gets them at once. It gets them in parts if a read has answered only some, if
-/// memory lacks, or if it has many slow reads, whose replies may all be made at once.
+/// replica mostly gets them at once. It gets them in parts if it has answered only some, if memory
+/// lacks, or if it has many slow reads, whose replies may all be made at once.
 class ClientBatch {
  public:
   /// Unless it has only one request. A follower sends a batch to the leader in one call.
@@ -52,11 +53,11 @@ class ClientBatch {
   struct Part {
     std::size_t requests = 0;
     std::size_t commands = 0;
-    std::size_t first_commands = 0;  ///< of the first request; a read answers these at least
     std::size_t commands_to_last_write = 0;
     std::size_t slow_reads = 0;
     std::size_t bytes = 0;
     bool is_entry = false;
+    bool has_script = false;
     bool needs_store = false;
     bool counts_subscribers = false;  ///< see CountedReplies
   };
@@ -78,6 +79,7 @@ class ClientBatch {
     return commands_.memory() + requests_.size() * sizeof(BatchedRequest);
   }
   bool has_entry() const { return std::ranges::any_of(open(), &BatchedRequest::is_entry); }
+  bool has_script() const { return std::ranges::any_of(open(), &BatchedRequest::has_script); }
   bool has_watched_keys() const { return watched_.size() > 0; }
   bool may_free_memory() const { return may_free_memory_; }
   bool has_slow_reply() const { return slow_commands_ > kFewOwnCommands; }  ///< see LongWork
@@ -85,7 +87,10 @@ class ClientBatch {
 
   Part next_part() const;
   bool is_fast(const Part& part) const;
-  SharedBytes encode(const Part& part, std::uint64_t origin) const;
+  SharedBytes encode(const Part& part, const Session& session) const;
+  /// Whether so many replies are a valid answer. A read, and an entry with a script, may end after
+  /// any request. The later requests have then not run.
+  bool may_end_after(const Part& part, std::size_t replies) const;
   /// Decides which requests lack memory, or makes the next part smaller.
   void on_out_of_memory(const Part& part);
   /// Later parts, also of later batches, take more slow reads while the replies are short.

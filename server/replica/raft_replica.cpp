@@ -156,7 +156,12 @@ void RaftReplica::count_subscribers(const SharedBytes& questions, ReplyDone done
 
 void RaftReplica::write(Write write) { running_->writes->write(std::move(write)); }
 
-void RaftReplica::read(Read read) { running_->reads->read(std::move(read)); }
+/// Level 1 has no scripts. Its translation of an entry refuses them, and runs the other commands.
+void RaftReplica::read(Read read) {
+  if (read.has_script && running_->level->known() != kv::kLevel)
+    return running_->writes->write_own(std::move(read.batch), read.commands, std::move(read.done));
+  running_->reads->read(std::move(read));
+}
 
 void RaftReplica::withdraw(std::uint64_t client) { running_->writes->withdraw(client); }
 

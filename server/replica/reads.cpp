@@ -11,6 +11,8 @@ namespace proa::server {
 namespace {
 
 constexpr Duration kLeaderLimit = std::chrono::seconds{3};  // for the answer to one question
+/// Less than AnswerClock adds to kLeaderWait, so that the client gets the more exact error.
+constexpr Duration kTimeAfterScript = std::chrono::milliseconds{150};
 /// Of the batches in one call. The leader reads them within one turn.
 constexpr std::size_t kForwardedBatchBytesMax =
     StoreReads::kStepBytesMax / StoreReads::kWeightOfBatch / 2;
@@ -146,7 +148,8 @@ void Reads::read_through_leader(OpenReads reads) {
   if (status.leader && status.last_log.term < status.term) asked.term = status.term;
   ForwardedRead call{.applied = status.applied_index, .follower = view().self, .term = status.term};
   if (status.level >= kv::kLevel) add_batches(asked, call);
-  leader_.call(kCallRead, encode(call), kLeaderLimit,
+  leader_.call(kCallRead, encode(call),
+               kLeaderLimit + raised_script_time(*view().store->settings()),
                [weak = weak_from_this(),
                 asked = std::move(asked)](const Result<SharedBytes>& bytes) mutable {
                  const auto self = weak.lock();
@@ -199,7 +202,7 @@ void Reads::read_once_applied(Asked asked, LogIndex index, WallTime now) {
   // The leader then tells this server of the commit at once, not with its next append. If the call
   // fails, the read only waits longer.
   if (status.commit_index < index) raft.read_index().then([](const Result<LogIndex>&) {});
-  const Instant deadline = asked.reads.front().deadline;
+  const Instant deadline = deadline_for_store(asked.reads.front());
   raft.wait_applied(index)
       .within(std::max(deadline - view().runtime->now(), kRetryPauseMax))
       .then([weak = weak_from_this(), now,
@@ -217,6 +220,11 @@ void Reads::read_once_applied(Asked asked, LogIndex index, WallTime now) {
 }
 
 // ---- From the store ----
+
+/// A script may hold the store for longer than a read looks for a leader.
+Instant Reads::deadline_for_store(const OpenRead& open) const {
+  return open.deadline + kTimeAfterScript + raised_script_time(*view().store->settings());
+}
 
 /// `now`: by the time of the leader.
 void Reads::answer_from_store(OpenReads reads, std::optional<WallTime> now) {
@@ -241,7 +249,7 @@ void Reads::on_unanswered(OpenRead open) {
         std::move(one),
         refusal(Errc::busy, "a snapshot has replaced the data during the read; try again"));
   }
-  if (open.deadline <= view().runtime->now()) {
+  if (deadline_for_store(open) <= view().runtime->now()) {
     return open.read.done(refused(Errc::deadline,
                                   "the time of the log stays behind that of the cluster; compare "
                                   "the clocks of the servers"));

@@ -58,6 +58,7 @@ class Reads : public std::enable_shared_from_this<Reads> {
   void add_batches(Asked& asked, ForwardedRead& call) const;
   void on_answer(Asked asked, const Result<SharedBytes>& bytes);
   void read_once_applied(Asked asked, LogIndex index, WallTime now);
+  Instant deadline_for_store(const OpenRead& open) const;
   void answer_from_store(OpenReads reads, std::optional<WallTime> now);
   void on_unanswered(OpenRead open);
   void read_after_entry(OpenReads reads);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -23,6 +24,12 @@ namespace proa::server {
 /// an election ends sooner. Clients must have their reply after 2.5 s.
 constexpr Duration kLeaderWait = std::chrono::seconds{2};
 
+/// The time limits for requests allow for a script with the default limit. They grow by this time.
+inline Duration raised_script_time(const kv::Settings& settings) {
+  static const std::uint64_t usual = kv::Settings{}.script_milliseconds_max;
+  return std::chrono::milliseconds{std::max(settings.script_milliseconds_max, usual) - usual};
+}
+
 /// For requests that wait until Raft runs.
 struct WaitingLimits {
   Duration wait = kLeaderWait;
@@ -32,7 +39,8 @@ struct WaitingLimits {
 
 using ReplyDone = Fn<void(Result<kv::Replies>)>;
 
-/// An encoded kv::Batch that becomes an entry of the log.
+/// An encoded kv::Batch that becomes an entry of the log. If it has a script, perhaps only its
+/// first commands run and are answered.
 struct Write {
   SharedBytes batch = {};
   ReplyDone done = {};
@@ -55,6 +63,7 @@ struct Read {
   ReplyDone done = {};
   std::size_t commands = 1;
   bool is_fast = false;  ///< all its commands are
+  bool has_script = false;
   From from = From::any_store;
 };
 
@@ -127,6 +136,9 @@ class Replica {
   virtual void count_subscribers(const SharedBytes& /*questions*/, ReplyDone done) {
     done(fail(cause_of_delay()));
   }
+  /// Ends a long script that runs on this server or on the leader. `done` learns whether there was
+  /// one. It runs once, on the loop, maybe inside this call. Errors: the leader was not reached.
+  virtual void kill_script(Fn<void(Result<bool>)> done) { done(false); }
   /// `next` gets all later requests. Passes those on that wait here, the listener and the
   /// interest.
   virtual void hand_over(Replica& /*next*/) {}

@@ -78,7 +78,7 @@ void StoreReads::answer(OpenReads reads, const Unanswered& unanswered) {
   for (OpenRead& open : reads) {
     if (open.state == OpenRead::State::unread) {
       const Instant until =
-          runtime_->now() + kWaitForLaneMax +
+          runtime_->now() + kWaitForLaneMax + raised_script_time(*store_->settings()) +
           kWaitForLanePerByte * static_cast<Duration::rep>(open.read.batch.size());
       waiting_.push_back({std::move(open), unanswered, until});
     } else {
