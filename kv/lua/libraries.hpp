@@ -10,7 +10,9 @@ namespace proa::kv::lua {
 class Limits {
  public:
   virtual ~Limits() = default;
-  /// Raises an error of Lua if the script must end. Call it at least once a millisecond.
+  /// Raises an error of Lua if the script must end, or if calls are nested too deeply for the
+  /// stack. Call it before a callback, and once a millisecond or after each pass over one string or
+  /// table.
   virtual void check(lua_State* state) = 0;
   /// How much memory the script may still take; a buffer outside Lua must stay below that.
   virtual std::size_t bytes_left() const = 0;
@@ -19,7 +21,8 @@ class Limits {
 };
 
 /// Sets the globals `cjson`, `cmsgpack` and `struct`, and replaces the functions of `string` and
-/// `table` whose time has no bound, which must be open. `limits` outlives the state.
+/// `table` whose time has no bound, which must be open. The caller must replace table.insert.
+/// `limits` outlives the state.
 void open_libraries(lua_State* state, Limits& limits);
 /// Takes back what a script has set, such as cjson.encode_max_depth. Quick if it has set nothing.
 void reset_libraries(lua_State* state);
