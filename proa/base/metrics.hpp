@@ -130,6 +130,11 @@ inline constexpr MetricInfo kRoundEntries{
     "proa.write.round_entries", sample,
     "Commands and barriers in one round: the leader takes them from the inbox at once and writes "
     "them with one sync"};
+inline constexpr MetricInfo kDraftTime{"proa.draft.call_seconds", time,
+                                       "Time of one Fsm::draft on the leader, as for scripts"};
+inline constexpr MetricInfo kDraftsDiscarded{
+    "proa.draft.discarded_total", counter,
+    "Drafts that were not used, because another entry came first or a caller gave up"};
 inline constexpr MetricInfo kInboxProposals{"proa.inbox.proposals", gauge,
                                             "Commands and barriers that wait for the next round"};
 inline constexpr MetricInfo kSyncTime{"proa.log.sync_seconds", time,
@@ -201,6 +206,8 @@ inline constexpr std::array kMetrics{
     metric::kFsmSaturation,
     metric::kWriteStage,
     metric::kRoundEntries,
+    metric::kDraftTime,
+    metric::kDraftsDiscarded,
     metric::kInboxProposals,
     metric::kSyncTime,
     metric::kLogWritten,

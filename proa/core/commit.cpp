@@ -18,6 +18,12 @@ void Consensus::on(Instant, const Proposed& proposed) {
   append_own({.count = proposed.count, .kind = proposed.kind, .first_proposal = proposed.first});
 }
 
+std::optional<LogPosition> Consensus::next_proposal() const {
+  const Leader* leader = leading();
+  if (leader == nullptr || !may_append_own(*leader)) return std::nullopt;
+  return LogPosition{.term = leader->term, .index = next(last_index())};
+}
+
 /// A leader only appends to its log (paper §5.3, Figure 3), with the term it was elected in. Also
 /// writes the first entry of a new cluster, before there is a leader.
 void Consensus::append_own(OwnEntries entries) {

@@ -50,6 +50,8 @@ class Consensus {
   void refresh(View& view) const;
   bool leads() const { return leading() != nullptr; }
   bool transfers() const { return leads() && leading()->transfer; }
+  /// The place that a proposal would get now. Absent if it would be refused.
+  std::optional<LogPosition> next_proposal() const;
   ClusterId cluster() const { return hard_state_.cluster; }  ///< 0: not known yet
   Repair repair() const;
   LogIndex commit_index() const { return commit_index_; }
@@ -290,6 +292,7 @@ class Consensus {
   Error transfer_in_progress() const;
 
   // stalls.cpp: a leader whose disk or state machine hangs, or whose entries reach no majority
+  void on(Instant now, const DraftHangs& hangs);
   void check_stalls(Instant now, Leader& leader);
   void replace_hung_disk(Instant now, Leader& leader);
   bool is_unserved(Instant now, const Leader& leader, const Progress& peer) const;

@@ -256,6 +256,9 @@ struct DigestAgreed {
   StateDigest digest = {};
 };
 
+/// The state machine does not return from Fsm::draft.
+struct DraftHangs {};
+
 /// All inputs of Consensus::step.
 using Input = std::variant<
     DeadlineReached, Proposed, ChangeRequested, ReadRequested, TransferRequested, Persisted,
@@ -265,6 +268,6 @@ using Input = std::variant<
     Replied<RequestPreVoteReply>, Replied<AppendEntriesReply>, Replied<TimeoutNowReply>,
     Replied<InstallSnapshotReply>, SnapshotTaken, LogFilled, SnapshotInstalled, RestoreRequested,
     RestoreClosing, RestoreStored, RestoreEnded, BootstrapRequested, CommitAwaited, EntriesDamaged,
-    DigestRequested, Digested, DigestAgreed>;
+    DigestRequested, Digested, DigestAgreed, DraftHangs>;
 
 }  // namespace proa::core

@@ -27,6 +27,18 @@ void Consensus::check_stalls(Instant now, Leader& leader) {
                 to_string(options_.election_timeout));
 }
 
+/// Only the leader runs a draft, so no other server can show that it does better.
+void Consensus::on(Instant now, const DraftHangs&) {
+  Leader* leader = leading();
+  if (leader == nullptr || leader->transfer || leader->restoring) return;
+  const Result<ServerId> target = best_voter(now, *leader, Prefer::applied_log);
+  if (!target) return;
+  const Progress& successor = *leader->find(*target);
+  if (!answered_lately(now, successor)) return;
+  hand_over(now, *leader, successor,
+            "the state machine of this server does not return from Fsm::draft");
+}
+
 /// After an election timeout the leader hands over to a voter that has stored more, as for a caller
 /// (thesis §3.10). Later it stands down: its callers must learn that they wait in vain.
 void Consensus::replace_hung_disk(Instant now, Leader& leader) {

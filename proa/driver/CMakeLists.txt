@@ -3,14 +3,14 @@ proa_library(driver
   DEPS    base model port core wire
   SOURCES driver.cpp driver_calls.cpp driver_followers.cpp driver_repair.cpp driver_requests.cpp
           driver_stop.cpp driver_time.cpp state_metrics.cpp
-          apply/applier.cpp apply/digester.cpp apply/fsm_call.cpp apply/fsm_restore.cpp
-          apply/fsm_snapshot.cpp apply/open_snapshot.cpp apply/read_ahead.cpp
+          apply/applier.cpp apply/digester.cpp apply/draft_call.cpp apply/fsm_call.cpp
+          apply/fsm_restore.cpp apply/fsm_snapshot.cpp apply/open_snapshot.cpp apply/read_ahead.cpp
           callers/inbox.cpp callers/pending_callers.cpp callers/pending_entries.cpp callers/queries.cpp
           forward/call_forwarder.cpp forward/command_forwarder.cpp forward/command_queue.cpp
           forward/leader_link.cpp
           log/data_watch.cpp log/hard_state.cpp log/log_cache.cpp log/log_writer.cpp log/read_entries.cpp log/slow_writes.cpp
           peers/header_check.cpp peers/open_requests.cpp peers/peer_link.cpp peers/peer_links.cpp
-          rounds/cluster_clock.cpp rounds/proposal_batcher.cpp rounds/proposer.cpp
+          rounds/cluster_clock.cpp rounds/drafter.cpp rounds/proposal_batcher.cpp rounds/proposer.cpp
           rounds/round_times.cpp
           snapshots/snapshot_installer.cpp snapshots/snapshot_pause.cpp snapshots/snapshot_receiver.cpp
           snapshots/snapshot_sender.cpp snapshots/snapshot_taker.cpp snapshots/state_copier.cpp
@@ -27,7 +27,8 @@ proa_library(driver
           rounds/cluster_clock_test.cpp rounds/proposal_batcher_test.cpp
           snapshots/snapshot_installer_test.cpp snapshots/snapshot_pause_test.cpp
           snapshots/snapshot_taker_test.cpp snapshots/user_restore_test.cpp
-          tests/driver_calls_test.cpp tests/driver_forwarding_test.cpp tests/driver_installs_test.cpp
+          tests/driver_calls_test.cpp tests/driver_drafts_test.cpp
+          tests/driver_forwarding_test.cpp tests/driver_installs_test.cpp
           tests/driver_limits_test.cpp tests/driver_restore_test.cpp tests/driver_slow_disk_test.cpp
           tests/driver_snapshots_test.cpp tests/driver_test.cpp tests/metrics_test.cpp
           turn/deadline_timer_test.cpp turn/errors_test.cpp turn/lane_task_test.cpp

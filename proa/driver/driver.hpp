@@ -20,6 +20,7 @@
 #include "proa/driver/peers/open_requests.hpp"
 #include "proa/driver/peers/peer_links.hpp"
 #include "proa/driver/rounds/cluster_clock.hpp"
+#include "proa/driver/rounds/drafter.hpp"
 #include "proa/driver/rounds/proposer.hpp"
 #include "proa/driver/snapshots/snapshot_installer.hpp"
 #include "proa/driver/snapshots/snapshot_taker.hpp"
@@ -220,9 +221,10 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   PendingCallers callers_;
   FollowerOrder follower_order_;
   std::unique_ptr<Forwarders> forwarders_;  ///< nullptr: callers must ask the leader themselves
-  Proposer proposer_;
   Digester digester_;
   Applier applier_;
+  Drafter drafter_;
+  Proposer proposer_;
   SnapshotTaker snapshot_taker_;
   SnapshotPause snapshot_pause_;
   SnapshotInstaller installer_;

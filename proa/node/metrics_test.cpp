@@ -35,6 +35,7 @@ TEST_P(MetricsOfACluster, HaveEveryNameOfTheList) {
   const std::size_t lagging = follower(first);
   cluster->crash(lagging, testing::Crash::process);
   write(first);
+  ASSERT_TRUE(await(raft(first).apply(bytes_of(std::string_view{"?"}))));
   ASSERT_TRUE(await(raft(first).barrier()));
   ASSERT_TRUE(await(raft(first).snapshot()));
   write(first);
@@ -46,7 +47,9 @@ TEST_P(MetricsOfACluster, HaveEveryNameOfTheList) {
   ASSERT_TRUE(run_until([&] { return status(first).role != Role::leader; }));
 
   // The invariants of this cluster allow no restore; driver_restore_test.cpp has its metrics.
-  std::set<std::string> reported{"raft.restore", "raft.restoreUserSnapshot"};
+  // driver_drafts_test.cpp discards a draft.
+  std::set<std::string> reported{"raft.restore", "raft.restoreUserSnapshot",
+                                 "proa.draft.discarded_total"};
   for (const std::string& name : metrics->names())
     reported.insert(name.substr(0, name.find('{')));
   for (const MetricInfo& metric : kMetrics)

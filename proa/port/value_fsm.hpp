@@ -27,7 +27,7 @@ class ValueSnapshot final : public Fsm::Snapshot {
 /// A state machine whose whole state is one value in memory. Derive from it and implement
 /// apply_one. Snapshots copy the value on the fsm lane, so keep it small (megabytes at most). A
 /// restore holds copies of a trivially copyable T on the stack, so keep such a type below 1 MiB.
-/// Threads: the fsm lane. Call value() only from apply_one and from queries of Raft::read.
+/// Threads: the fsm lane. Call value() only from apply_one, draft and queries of Raft::read.
 template <class T>
 class ValueFsm : public Fsm {
   static_assert(HasValueCodec<T>,

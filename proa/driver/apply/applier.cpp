@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "proa/base/assert.hpp"
 #include "proa/driver/apply/fsm_call.hpp"
 #include "proa/driver/apply/fsm_restore.hpp"
 
@@ -61,12 +62,23 @@ void Applier::resume() {
   if (std::exchange(paused_, false)) around_.turn.request_turn();
 }
 
+void Applier::start_short(FsmTask task) {
+  PROA_ASSERT(is_idle());
+  around_.fsm_lane.post_short(begin_task(std::move(task)));
+}
+
 void Applier::start_fsm_task() {
-  busy_ = true;
-  auto task = std::make_shared<FsmTask>(std::move(fsm_tasks_.front()));
+  FsmTask task = std::move(fsm_tasks_.front());
   fsm_tasks_.pop_front();
+  around_.fsm_lane.post(begin_task(std::move(task)));
+}
+
+/// Returns the work for the lane.
+Fn<void()> Applier::begin_task(FsmTask begun) {
+  busy_ = true;
+  auto task = std::make_shared<FsmTask>(std::move(begun));
   const auto took = std::make_shared<Duration>();
-  around_.fsm_lane.post(lane_task(
+  return lane_task(
       parts_->runtime,
       [task, took, runtime = parts_->runtime, applied = applied_] {
         const Instant begun = runtime->now();
@@ -78,7 +90,7 @@ void Applier::start_fsm_task() {
         task->done(*took);
         busy_ = false;
         around_.turn.request_turn();
-      })));
+      }));
 }
 
 void Applier::restore(std::shared_ptr<SnapshotStore> snapshots, const StoredSnapshot& snapshot,

@@ -62,6 +62,10 @@ class Applier {
   };
   /// Runs the task on the fsm lane, never inline, when no call of Fsm::apply is running.
   void between_calls(FsmTask task);
+  /// No call runs, no task waits, and it is not paused.
+  bool is_idle() const { return !busy_ && !paused_ && fsm_tasks_.empty(); }
+  /// Runs the task at once as a short one. Needs is_idle().
+  void start_short(FsmTask task);
   std::size_t fsm_tasks() const { return fsm_tasks_.size(); }
   std::size_t parts_read_ahead() const { return read_ahead_.parts(); }
   /// The time that the state machine has worked since the last call of this.
@@ -98,6 +102,7 @@ class Applier {
   void stop_after(Error why);
   void finished(Job& job);
   void start_fsm_task();
+  Fn<void()> begin_task(FsmTask begun);
 
   std::shared_ptr<const ApplierParts> parts_;  ///< tasks of the lane share it
   Surroundings around_;

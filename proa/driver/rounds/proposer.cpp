@@ -19,22 +19,92 @@ Proposer::Proposer(ProposerParts parts, Surroundings around)
       pause_(parts_.runtime, [this] { around_.turn.request_turn(); }) {}
 
 void Proposer::propose(Instant now) {
+  around_.drafter.check_times(now);
+  around_.drafter.holds() ? continue_held_round(now) : begin_round(now);
+}
+
+void Proposer::begin_round(Instant now) {
   const bool leads = around_.core.leads();
   const Inbox::Held waiting = leads ? parts_.inbox->held() : Inbox::Held{};
   const std::size_t wanted = leads ? proposals_min(now, waiting) : 1;
-  const std::size_t left = parts_.inbox->take_proposals(
-      wanted, submitted_, batcher_.proposals_max(waiting.proposals), parts_.sizes.round_bytes);
-  report_waiting(left);
-  if (left > 0 && !submitted_.empty()) around_.turn.request_turn();
+  take(wanted, batcher_.proposals_max(waiting.proposals), parts_.sizes.round_bytes);
   taken_at_ = now;
-  if (!submitted_.empty()) pause_.disarm();
-  std::erase_if(submitted_, [](const Proposal& proposal) { return is_given_up(proposal.waiter); });
   const bool may_begin_round = wanted != ProposalBatcher::kNoRound;
   if (around_.forwarder != nullptr && may_begin_round) around_.forwarder->route(submitted_);
-  if (leads && parts_.data_watch != nullptr && parts_.data_watch->is_lost()) refuse_commands();
-  if (!submitted_.empty() && leads && !fits_on_disk()) return refuse_for_full_disk(now);
-  if (!submitted_.empty()) return step_proposals();
-  if (wanted > 1 && may_begin_round) pause_.arm(batcher_.wait_ends());
+  if (leads) refuse_if_disk_fails(now);
+  if (submitted_.empty()) {
+    if (wanted > 1 && may_begin_round) pause_.arm(batcher_.wait_ends());
+    return;
+  }
+  Drafter& drafter = around_.drafter;
+  if (around_.core.next_proposal()) drafter.hold(submitted_);
+  if (!drafter.holds()) return step_proposals(now);
+  if (drafter.may_start()) drafter.start();
+}
+
+/// The rules of ProposalBatcher count the held proposals as waiting ones. The round takes up new
+/// proposals when its draft begins, so the wait for the state machine makes no round smaller.
+void Proposer::continue_held_round(Instant now) {
+  Drafter& drafter = around_.drafter;
+  if (!around_.core.next_proposal()) {
+    submitted_ = drafter.take_all();
+    around_.turn.request_turn();  // for the inbox
+    return step_held(now);
+  }
+  const Inbox::Held inbox = parts_.inbox->held();
+  const Inbox::Held held = drafter.held();
+  const std::size_t wanted = proposals_min(
+      now, {.proposals = held.proposals + inbox.proposals, .bytes = held.bytes + inbox.bytes});
+  drafted_at_ = drafter.take_drafted(submitted_);
+  if (drafted_at_ || !drafter.holds()) return step_held(now);
+  if (wanted == ProposalBatcher::kNoRound || (drafter.holds_marked() && !drafter.may_start()))
+    return take(ProposalBatcher::kNoRound, 0, 0);  // proposals need not wake the loop
+  taken_at_ = now;
+  if (!drafter.holds_full_round() && !fill_held_round(now, wanted)) return;
+  if (drafter.holds_marked()) {
+    if (drafter.may_start()) drafter.start();
+    return;
+  }
+  submitted_ = drafter.take_all();
+  step_held(now);
+}
+
+/// False: the round pauses until it has `wanted` proposals.
+bool Proposer::fill_held_round(Instant now, std::size_t wanted) {
+  const Inbox::Held held = around_.drafter.held();
+  const std::size_t missing = wanted - std::min(wanted, held.proposals);
+  take(missing, SIZE_MAX, parts_.sizes.round_bytes - held.bytes);
+  if (missing > 0 && submitted_.empty()) {
+    pause_.arm(batcher_.wait_ends());
+    return false;
+  }
+  if (around_.forwarder != nullptr) around_.forwarder->route(submitted_);
+  refuse_if_disk_fails(now);
+  around_.drafter.hold(submitted_);
+  return true;
+}
+
+/// As Inbox::take_proposals, into submitted_.
+void Proposer::take(std::size_t count_min, std::size_t count_max, std::size_t bytes_max) {
+  const std::size_t left =
+      parts_.inbox->take_proposals(count_min, submitted_, count_max, bytes_max);
+  report_waiting(left);
+  if (submitted_.empty()) return;
+  if (left > 0) around_.turn.request_turn();
+  pause_.disarm();
+  std::erase_if(submitted_, [](const Proposal& proposal) { return is_given_up(proposal.waiter); });
+}
+
+/// A refusal takes all commands of the round, so none gets another place than in its draft.
+void Proposer::step_held(Instant now) {
+  if (around_.core.leads()) refuse_if_disk_fails(now);
+  submitted_.empty() ? around_.turn.request_turn() : step_proposals(now);
+  around_.drafter.step_deferred(now);
+}
+
+void Proposer::refuse_if_disk_fails(Instant now) {
+  if (parts_.data_watch != nullptr && parts_.data_watch->is_lost()) refuse_commands();
+  if (!submitted_.empty() && !fits_on_disk()) refuse_for_full_disk(now);
 }
 
 /// A backup needs a barrier.
@@ -42,7 +112,7 @@ void Proposer::refuse_commands() {
   std::vector<Proposal> refused;
   for (Proposal& proposal : std::exchange(submitted_, {}))
     (proposal.kind == EntryKind::barrier ? submitted_ : refused).push_back(std::move(proposal));
-  if (!refused.empty()) fail_all(std::move(refused), DataWatch::refusal());
+  fail_all(std::move(refused), DataWatch::refusal());
 }
 
 bool Proposer::fits_on_disk() const {
@@ -83,7 +153,7 @@ void Proposer::report_waiting(std::size_t proposals) {
 }
 
 /// One step for each run of proposals of one kind.
-void Proposer::step_proposals() {
+void Proposer::step_proposals(Instant now) {
   first_submitted_ = around_.callers.new_ids(submitted_.size());
   std::size_t begin = 0;
   while (begin < submitted_.size()) {
@@ -93,9 +163,9 @@ void Proposer::step_proposals() {
       ++end;
     parts_.metrics->increment(kind == EntryKind::barrier ? metric::kBarrier : metric::kApply,
                               metric_value(end - begin));
-    around_.core.step(taken_at_, core::Proposed{.first = {first_submitted_.value + begin},
-                                                .count = static_cast<std::uint32_t>(end - begin),
-                                                .kind = kind});
+    around_.core.step(now, core::Proposed{.first = {first_submitted_.value + begin},
+                                          .count = static_cast<std::uint32_t>(end - begin),
+                                          .kind = kind});
     begin = end;
   }
 }
@@ -108,7 +178,8 @@ Proposal* Proposer::submitted(core::ProposalId id) {
 }
 
 EntryView Proposer::encode(const core::OwnEntries& own) {
-  const WallTime appended_at = around_.clock.now();
+  const bool is_drafted = drafted_at_ && submitted(own.first_proposal) != nullptr;
+  const WallTime appended_at = is_drafted ? *drafted_at_ : around_.clock.now();
   const std::size_t first = encoded_.size();
   for (std::uint32_t position = 0; position < own.count; ++position) {
     NewEntry& entry = encoded_.emplace_back(own.first + position, own.term, own.kind, appended_at);
@@ -168,14 +239,15 @@ bool Proposer::refuse(const core::Completion& completion) {
 }
 
 void Proposer::drop(const Unwanted& is_unwanted) {
-  std::vector<Proposal> dropped = parts_.inbox->take_unwanted(is_unwanted);
-  if (!dropped.empty()) fail_all(std::move(dropped), withdrawn_error());
+  fail_all(around_.drafter.take_unwanted(is_unwanted), withdrawn_error());
+  fail_all(parts_.inbox->take_unwanted(is_unwanted), withdrawn_error());
 }
 
 void Proposer::refuse_waiting(const Error& why) {
+  fail_all(around_.drafter.take_all(), why);
   std::vector<Proposal> waiting;
   parts_.inbox->take_proposals(1, waiting);
-  if (!waiting.empty()) fail_all(std::move(waiting), why);
+  fail_all(std::move(waiting), why);
 }
 
 void Proposer::stop(const Error& why) {
@@ -185,6 +257,7 @@ void Proposer::stop(const Error& why) {
 }
 
 void Proposer::fail_all(std::vector<Proposal> proposals, const Error& why) {
+  if (proposals.empty()) return;
   around_.turn.at_turn_end([proposals = std::move(proposals), why]() mutable {
     for (Proposal& proposal : proposals) {
       if (waits(proposal.waiter)) complete_waiter(proposal.waiter, fail(why));

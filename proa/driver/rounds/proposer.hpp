@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "proa/base/logger.hpp"
@@ -11,6 +12,7 @@
 #include "proa/driver/log/data_watch.hpp"
 #include "proa/driver/log/log_cache.hpp"
 #include "proa/driver/rounds/cluster_clock.hpp"
+#include "proa/driver/rounds/drafter.hpp"
 #include "proa/driver/rounds/proposal_batcher.hpp"
 #include "proa/driver/rounds/round_times.hpp"
 #include "proa/driver/turn/deadline_timer.hpp"
@@ -31,7 +33,7 @@ struct ProposerParts {
 };
 
 /// Takes proposals from the inbox in rounds, gives them to the core, and encodes the entries that
-/// the core appends. Threads: the loop.
+/// the core appends. Those that the Drafter holds come before the inbox. Threads: the loop.
 class Proposer {
  public:
   /// All of these must outlive the proposer.
@@ -40,6 +42,7 @@ class Proposer {
     LogCache& log_cache;
     PendingCallers& callers;
     ClusterClock& clock;
+    Drafter& drafter;
     Turn& turn;
     CommandForwarder* forwarder = nullptr;  ///< for proposals while this server does not lead
   };
@@ -58,13 +61,14 @@ class Proposer {
   void end_turn() {
     submitted_.clear();
     encoded_.clear();
+    drafted_at_.reset();
   }
   void on_lost_leadership() {
     batcher_.on_lost_leadership();
     times_.drop();
   }
-  void drop(const Unwanted& is_unwanted);  ///< those that wait in the inbox
-  /// Fails the proposals in the inbox.
+  void drop(const Unwanted& is_unwanted);  ///< those that wait in the inbox or for a draft
+  /// Fails the proposals that wait in the inbox or for a draft.
   void refuse_waiting(const Error& why);
   /// Fails every proposal that is not in the log.
   void stop(const Error& why);
@@ -73,12 +77,18 @@ class Proposer {
   RoundTimes& times() { return times_; }
 
  private:
+  void begin_round(Instant now);
+  void continue_held_round(Instant now);
+  bool fill_held_round(Instant now, std::size_t wanted);
+  void take(std::size_t count_min, std::size_t count_max, std::size_t bytes_max);
+  void refuse_if_disk_fails(Instant now);
+  void step_held(Instant now);
   std::size_t proposals_min(Instant now, const Inbox::Held& waiting);
   void report_waiting(std::size_t proposals);
   void refuse_commands();
   bool fits_on_disk() const;
   void refuse_for_full_disk(Instant now);
-  void step_proposals();
+  void step_proposals(Instant now);
   void fail_all(std::vector<Proposal> proposals, const Error& why);
   Proposal* submitted(core::ProposalId id);
   void await(const core::OwnEntries& own, LogIndex index, Waiter waiter);
@@ -92,6 +102,7 @@ class Proposer {
   std::vector<Proposal> submitted_;  ///< given to the core in this turn, in the order of their ids
   std::vector<NewEntry> encoded_;    ///< in this turn; their commands are freed after the sends
   core::ProposalId first_submitted_ = {};
+  std::optional<WallTime> drafted_at_ = {};  ///< the time of submitted_, if they are drafted
   std::size_t appended_ = 0;                 ///< proposals, in this turn
   std::size_t appended_bytes_ = 0;           ///< of those
   Instant taken_at_ = {};                    ///< when submitted_ left the inbox

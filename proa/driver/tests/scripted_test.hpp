@@ -308,6 +308,11 @@ class ScriptedFsm final : public Fsm {
     for (std::size_t at = 0; at < batch.size(); ++at)
       responses.set(at, batch[at].index.value);
   }
+  bool needs_draft(ByteView command) const override { return text_of(command).starts_with('?'); }
+  void draft(std::span<const Committed> round, Drafts& drafts) override {
+    journal_.add("draft" + to_string(round.front().index) + ".." + to_string(round.back().index));
+    on_draft(round, drafts);
+  }
   Result<std::unique_ptr<Snapshot>> snapshot() override {
     journal_.add("view");
     return std::make_unique<View>(*this);
@@ -320,6 +325,7 @@ class ScriptedFsm final : public Fsm {
     return {};
   }
 
+  Fn<void(std::span<const Committed>, Drafts&)> on_draft = {};
   std::size_t state_bytes = 10;  ///< of each piece
   std::size_t state_pieces = 1;
   bool write_fails = false;

@@ -42,7 +42,14 @@ struct TextFsm final : Fsm {
     if (text == "newer") return fail(Errc::unsupported_protocol, "a newer format");
     return {};
   }
+  bool needs_draft(ByteView command) const override { return text_of(command) == "?"; }
+  void draft(std::span<const Committed> round, Drafts& drafts) override {
+    for (std::size_t i = 0; i < round.size(); ++i) {
+      if (needs_draft(round[i].command)) drafts.replace(i, bytes_of(drafted));
+    }
+  }
   std::string text;
+  std::string drafted = "!";  ///< replaces the command `?`
 };
 
 }  // namespace proa
