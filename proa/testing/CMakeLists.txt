@@ -2,9 +2,9 @@ proa_library(testing
   LAYER   5
   DEPS    base model port wire store transport driver node
   SOURCES cluster.cpp explore.cpp replicas.cpp run.cpp watched_fsm.cpp world.cpp
-          check/change_checker.cpp check/checked_snapshots.cpp check/checked_stores.cpp
+          check/change_checker.cpp check/checked_fsm.cpp check/checked_snapshots.cpp check/checked_stores.cpp
           check/checked_transport.cpp check/command_checker.cpp check/coverage.cpp check/history_drawing.cpp
-          check/history_text.cpp check/invariants.cpp check/invariants_agreement.cpp
+          check/draft_checker.cpp check/history_text.cpp check/invariants.cpp check/invariants_agreement.cpp
           check/invariants_configurations.cpp
           check/invariants_coverage.cpp check/invariants_elections.cpp check/invariants_messages.cpp
           check/invariants_repair.cpp check/invariants_snapshots.cpp
@@ -23,7 +23,8 @@ proa_library(testing
           sim/choices.cpp sim/link_cuts.cpp sim/power_cuts.cpp sim/scheduler.cpp sim/shared_content.cpp
           sim/sim_disk.cpp sim/sim_file.cpp sim/sim_file_system.cpp sim/sim_lane.cpp sim/sim_network.cpp
           sim/sim_runtime.cpp sim/sim_stream.cpp sim/sim_streams.cpp sim/tape.cpp
-  TESTS   cluster_disks_test.cpp cluster_reports_test.cpp cluster_snapshots_test.cpp cluster_test.cpp
+  TESTS   cluster_disks_test.cpp cluster_drafts_test.cpp cluster_reports_test.cpp
+          cluster_snapshots_test.cpp cluster_test.cpp
           check/change_checker_test.cpp check/command_checker_test.cpp check/coverage_test.cpp
           check/invariants_repair_test.cpp
           check/invariants_snapshots_test.cpp check/invariants_test.cpp check/linearizability_test.cpp

@@ -164,6 +164,17 @@ void WatchedFsm::apply_some(std::span<const Committed> batch, Responses& respons
   changed_ = last_ = batch.back().index;
 }
 
+void WatchedFsm::draft(std::span<const Committed> round, Drafts& drafts) {
+  std::vector<Committed> bare{round.begin(), round.end()};
+  for (Committed& entry : bare)
+    entry.extensions = {};
+  const auto call = [&] { inner_->draft(bare, drafts); };
+  if (std::exchange(has_drafted_, true) && !watch_.replicas.is_checkpoint(changed_)) return call();
+  compare(history());
+  watch_.holds_snapshots ? beside_snapshot("draft", call) : call();
+  compare("has run Fsm::draft");
+}
+
 void WatchedFsm::configuration_committed(LogIndex index, const Configuration& configuration) {
   beside_snapshot("configuration_committed",
                   [&] { inner_->configuration_committed(index, configuration); });

@@ -36,6 +36,8 @@ class WatchedFsm final : public Fsm {
   Result<std::uint64_t> claim_storage(std::uint64_t owner) override {
     return inner_->claim_storage(owner);
   }
+  bool needs_draft(ByteView command) const override { return inner_->needs_draft(command); }
+  void draft(std::span<const Committed> round, Drafts& drafts) override;
   DigestTask digest() override { return inner_->digest(); }
 
   const Fsm& inner() const { return *inner_; }
@@ -61,6 +63,7 @@ class WatchedFsm final : public Fsm {
   LogIndex restored_ = {};  ///< last index of the restored snapshot
   LogIndex stored_ = {};    ///< Fsm::durable_index at the start, until a restore
   std::uint64_t restores_ = 0;
+  bool has_drafted_ = false;  ///< states are compared around the first draft, and at checkpoints
   /// Shared by the snapshots that are no copies. A state machine may allow one at a time.
   std::shared_ptr<int> views_ = std::make_shared<int>();
 };

@@ -7,8 +7,8 @@
 
 namespace proa::testing {
 
-/// Reports to the invariants everything that a state machine applies and restores. Threads: as the
-/// inner one.
+/// Reports to the invariants everything that a state machine applies, drafts and restores. Threads:
+/// as the inner one.
 class CheckedFsm final : public Fsm {
  public:
   CheckedFsm(std::shared_ptr<Fsm> inner, std::shared_ptr<Invariants> invariants, std::size_t server)
@@ -17,8 +17,10 @@ class CheckedFsm final : public Fsm {
   }
 
   void apply(std::span<const Committed> batch, Responses& responses) override {
-    for (const Committed& entry : batch)
+    for (const Committed& entry : batch) {
       invariants_->applies(server_, entry);
+      check_draft_of(entry);
+    }
     if (Journal* journal = invariants_->journal(); journal != nullptr && !batch.empty()) {
       journal->add(Happening::applies, server_,
                    to_string(batch.front().index) + ".." + to_string(batch.back().index));
@@ -51,6 +53,8 @@ class CheckedFsm final : public Fsm {
   Result<std::uint64_t> claim_storage(std::uint64_t owner) override {
     return inner_->claim_storage(owner);
   }
+  bool needs_draft(ByteView command) const override;
+  void draft(std::span<const Committed> round, Drafts& drafts) override;
   DigestTask digest() override { return inner_->digest(); }
   Fsm& inner() { return *inner_; }
 
@@ -72,10 +76,12 @@ class CheckedFsm final : public Fsm {
     std::shared_ptr<Invariants> invariants_;
     std::size_t server_;
   };
+  void check_draft_of(const Committed& entry);
 
   std::shared_ptr<Fsm> inner_;
   std::shared_ptr<Invariants> invariants_;
   std::size_t server_;
+  std::uint64_t drafts_ = 0;
 };
 
 }  // namespace proa::testing

@@ -103,6 +103,7 @@ constexpr std::array<const char*, kSometimes> kSometimesNames = {
     "transfer timed out",
     "transfer refused",
     "change based on an old one",
+    "drafted command applied",
     "rounds overlapped",
 };
 static_assert(kSometimesNames.back() != nullptr, "one name for each");

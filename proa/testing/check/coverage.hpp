@@ -147,6 +147,7 @@ enum class Sometimes : std::uint8_t {
   transfer_timed_out,
   transfer_refused,
   change_based_on_old_one,  ///< and was refused
+  drafted_command_applied,
   // The speed of a leader.
   rounds_overlapped,
 };

@@ -11,6 +11,7 @@
 #include "proa/port/fsm.hpp"
 #include "proa/testing/check/change_checker.hpp"
 #include "proa/testing/check/coverage.hpp"
+#include "proa/testing/check/draft_checker.hpp"
 #include "proa/testing/check/shadow.hpp"
 #include "proa/testing/replay/journal.hpp"
 
@@ -56,6 +57,7 @@ class Invariants {
   void set_journal(Journal* journal) { journal_ = journal; }  ///< nullptr: none
   Journal* journal() const { return journal_; }
   ChangeChecker& changes() { return changes_; }  ///< it is told each committed configuration
+  DraftChecker& drafts() { return drafts_; }
   Coverage& coverage() { return coverage_; }
   const Coverage& coverage() const { return coverage_; }
   std::optional<std::size_t> number_of(const ServerId& id) const;
@@ -270,6 +272,7 @@ class Invariants {
   CheckCounters counters_;
   Coverage coverage_;
   ChangeChecker changes_;
+  DraftChecker drafts_;
   bool allows_lost_restores_ = false;  ///< then committed_ stays empty
 };
 
