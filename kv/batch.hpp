@@ -19,11 +19,16 @@ namespace proa::kv {
 // removes expired keys and frees memory. Numbers are LEB128, and strings follow their lengths.
 //
 //     version   1 byte: 3. Entries of level 1 have 1 or 2, see kv/level1
+//     scripts   only in a batch that needs a draft: the byte 0, and Batch::user after its length
+//               in 4 bytes. Only in the result of a draft: the byte 1, and Batch::commands
 //     level     that its commands need
 //     origin    see Batch::origin
 //     watched   their number; for each its database, its key, and its version in 8 bytes
-//     commands  until the end; for each a byte with its database in bits 0-3, RESP3 in bit 4 and
-//               Context::joins_next in bit 5; the number of its arguments; each argument
+//     commands  until the end; for each a byte with its database in bits 0-3, RESP3 in bit 4,
+//               Context::joins_next in bit 5 and Context::is_of_script in bit 6; the number of its
+//               arguments; each argument
+//
+// A draft replaces each command with kScript by kReplyCommand and the writes of the script.
 inline constexpr std::uint8_t kBatchVersion = 3;
 
 struct Context {
@@ -31,6 +36,7 @@ struct Context {
   Protocol protocol = Protocol::resp2;
   /// The next command belongs to the same transaction, so a read does not end between the two.
   bool joins_next = false;
+  bool is_of_script = false;  ///< a write that a draft has added; it gives no reply
 };
 
 struct WatchedKey {
@@ -51,6 +57,8 @@ struct Batch {
   std::uint64_t origin = 0;    ///< tells a client its own changes; 0 unless it needs that
   std::string_view user = {};  ///< whose rights hold in scripts; only a batch with kScript has one
   std::vector<WatchedKey> watched = {};  ///< if one has changed, no command runs
+  /// That the client has sent. The result of a draft may have other steps, and fewer replies.
+  std::size_t commands = 0;
   std::vector<Step> steps = {};
   std::vector<std::string_view> arguments = {};
 
@@ -60,6 +68,30 @@ struct Batch {
   /// Keeps the memory of the vectors. Each command then exists and has a valid number of
   /// arguments. Errors: unsupported_protocol, a newer version wrote it; corrupt.
   Result<void> decode(ByteView bytes);
+  void release_if_large();  ///< the memory that `decode` keeps
+
+  // These look only at the first bytes.
+  static bool is_of_level_1(ByteView bytes) {
+    return bytes.empty() || static_cast<std::uint8_t>(bytes.front()) < kBatchVersion;
+  }
+  static bool has_user(ByteView bytes);
+};
+
+/// Encodes the commands of a batch.
+class StepWriter {
+ public:
+  static std::size_t bytes_of(Args args);  ///< that `add` writes
+
+  void add(Context context, Args args);
+  std::size_t steps() const { return steps_; }
+  std::size_t bytes() const { return writer_.size(); }
+  void clear() { *this = {}; }
+
+ private:
+  friend class BatchWriter;
+
+  ByteWriter writer_ = {};
+  std::size_t steps_ = 0;
 };
 
 class BatchWriter {
@@ -67,15 +99,19 @@ class BatchWriter {
   /// A batch that has a command with kScript needs a `user`, and no other batch has one.
   explicit BatchWriter(std::uint64_t origin = 0, std::span<const WatchedKey> watched = {},
                        std::string_view user = {});
+  /// For the result of a draft. Its first bytes are no longer than those of `batch`.
+  static BatchWriter drafted(const Batch& batch);
 
-  void add(Context context, Args args);
-  std::size_t commands() const { return commands_; }
-  std::size_t bytes() const { return writer_.size(); }
-  SharedBytes take() { return writer_.take(); }
+  void add(Context context, Args args) { all_.add(context, args); }
+  void add(const StepWriter& steps);
+  std::size_t commands() const { return all_.steps(); }
+  std::size_t bytes() const { return all_.bytes(); }
+  SharedBytes take() { return all_.writer_.take(); }
 
  private:
-  ByteWriter writer_ = {};
-  std::size_t commands_ = 0;
+  void end_head(std::uint64_t origin, std::span<const WatchedKey> watched);
+
+  StepWriter all_ = {};  ///< with the bytes before the steps
 };
 
 }  // namespace proa::kv

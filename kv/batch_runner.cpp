@@ -1,12 +1,12 @@
 #include "kv/batch_runner.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <string>
 #include <utility>
 
-#include "kv/commands/call.hpp"
-#include "kv/limits.hpp"
+#include "kv/commands/draft_commands.hpp"
+#include "kv/drafts/script_runner.hpp"
+#include "kv/integer.hpp"
 
 namespace proa::kv {
 namespace {
@@ -49,20 +49,38 @@ std::string reply_too_long(const Command& command, std::size_t bytes_max) {
          std::to_string(bytes_max >> 20) + " MiB; ask for less at a time";
 }
 
+std::uint32_t drafted_microseconds(Args args) {
+  return static_cast<std::uint32_t>(parse_integer(args[1]).value_or(0));
+}
+
 }  // namespace
 
-void BatchRunner::apply(const Batch& batch, LogIndex index, Replies* replies) {
-  clean_up(index, batch.steps.size());
-  const UnixTime now = databases_.now();
-  if (has_watched_changes(batch, now).value_or(true)) {
+std::optional<Keyspace::Turn> BatchRunner::begin_entry(const Batch& batch, const Committed& entry) {
+  if (!databases_.log_time) databases_.to_change(0).remember_deletions(previous(entry.index));
+  const UnixTime now = databases_.time_at(unix_time(entry.appended_at));
+  databases_.log_time = now;
+  databases_.has_batches = true;
+  clean_up(entry.index, batch.commands);
+  if (has_watched_changes(batch, now).value_or(true)) return std::nullopt;
+  return Keyspace::Turn{.index = entry.index, .now = now, .origin = batch.origin};
+}
+
+void BatchRunner::apply(const Batch& batch, const Committed& entry, Replies* replies) {
+  const std::optional<Keyspace::Turn> turn = begin_entry(batch, entry);
+  if (!turn) {
     if (replies != nullptr) replies->end = Replies::End::watched_changed;
     return;
   }
   if (replies != nullptr) begin_replies(batch, *replies);
-  const Keyspace::Turn turn{.index = index, .now = now, .origin = batch.origin};
   for (std::size_t position = 0; position < batch.steps.size(); ++position) {
-    Outcome outcome = run(batch, position, turn, replies);
-    if (replies == nullptr || !outcome.wait || position + 1 < batch.steps.size()) continue;
+    if (replies != nullptr && batch.steps[position].context.is_of_script) {
+      run(batch, position, *turn, nullptr);
+      const bool is_last = position + 1 == batch.steps.size();
+      if (!is_last && !batch.steps[position + 1].context.is_of_script) lap();
+      continue;
+    }
+    Outcome outcome = run(batch, position, *turn, replies);
+    if (replies == nullptr || !outcome.wait || replies->all.size() < batch.commands) continue;
     replies->end = Replies::End::waits;
     replies->wait = std::move(outcome.wait);
   }
@@ -70,13 +88,16 @@ void BatchRunner::apply(const Batch& batch, LogIndex index, Replies* replies) {
 
 std::optional<Replies> BatchRunner::answer(const Batch& batch, UnixTime now,
                                            std::size_t reply_bytes) {
-  now = std::max(now, databases_.now());
+  now = databases_.time_at(now);
   const std::optional<bool> has_changes = has_watched_changes(batch, now);
   if (!has_changes) return std::nullopt;
   if (*has_changes) return Replies{.end = Replies::End::watched_changed};
   Replies replies;
   begin_replies(batch, replies);
   RepliesMark complete;  // no transaction is open there
+  const bool has_scripts = !batch.user.empty();
+  const Instant start = has_scripts ? scripts_.now() : Instant{};
+  scripts_.begin_transaction();
   for (std::size_t position = 0; position < batch.steps.size(); ++position) {
     Outcome outcome = run(batch, position, {.now = now}, &replies);
     if (outcome.needs.log || outcome.needs.later_time) {
@@ -94,13 +115,15 @@ std::optional<Replies> BatchRunner::answer(const Batch& batch, UnixTime now,
     }
     complete = RepliesMark::of(replies);
     if (complete.text >= reply_bytes || held_bytes_ > reply_text_max_) break;
+    if (has_scripts && scripts_.now() - start >= ScriptRunner::kTurn) break;
+    scripts_.begin_transaction();
   }
   return replies;
 }
 
 void BatchRunner::touch(const Batch& batch, UnixTime now) {
   for (const Batch::Step& step : batch.steps) {
-    keys_.begin({.now = std::max(now, databases_.now()), .database = step.context.database});
+    keys_.begin({.now = databases_.time_at(now), .database = step.context.database});
     const Args args = batch.args_of(step);
     step.command->find_keys(args, key_positions_);
     for (const std::size_t position : key_positions_)
@@ -133,7 +156,7 @@ std::optional<bool> BatchRunner::has_watched_changes(const Batch& batch, UnixTim
 }
 
 void BatchRunner::begin_replies(const Batch& batch, Replies& replies) {
-  replies.all.reserve(batch.steps.size());
+  replies.all.reserve(std::min(batch.commands, batch.steps.size()));
   reply_text_max_ = std::max<std::size_t>(kReplyTextBytes, 2 * databases_.bytes());
   held_.clear();
   held_bytes_ = 0;
@@ -154,22 +177,11 @@ BatchRunner::Outcome BatchRunner::run(const Batch& batch, std::size_t position, 
   const std::size_t text_max = std::max(reply_text_max_, start.text + kShortReplyBytes);
   ReplyWriter reply{step.context.protocol, replies == nullptr ? nullptr : &replies->bytes,
                     text_max};
-  const bool is_entry = turn.index != LogIndex{};
   turn.database = step.context.database;
-  turn.may_change = is_entry && command.is_entry();
-  turn.counts_hits = command.has(kReadOnly);
   turn.reply = &reply;
-  keys_.begin(turn);
-  const std::uint64_t seed =
-      is_entry ? turn.index.value * kCommandsPerBatchMax + position : seeds_.next();
-  Call call{command, batch.args_of(step), keys_, reply, Random{seed}};
-  if (has_long_key(command, call.args)) {
-    reply.error("ERR the key is longer than " + std::to_string(kKeyBytesMax) + " bytes");
-  } else {
-    command.run(call);
-  }
-  Outcome outcome{keys_.end(), std::move(call.waits)};
-  PROA_ASSERT(!is_entry || !outcome.needs.log);  // otherwise the row lacks kWrite
+  Outcome outcome = command.has(kScript)
+                        ? Outcome{run_script(batch, step, turn)}
+                        : commands_.run(command, batch.args_of(step), turn, position);
   if (replies == nullptr) return outcome;
 
   if (!reply.is_wanted() || !may_hold(std::span{replies->bytes.inserted}.subspan(start.inserted))) {
@@ -177,8 +189,24 @@ BatchRunner::Outcome BatchRunner::run(const Batch& batch, std::size_t position, 
     ReplyWriter{step.context.protocol, &replies->bytes}.error(
         reply_too_long(command, reply_text_max_));
   }
-  replies->close(lap());
+  const std::uint32_t microseconds = lap();
+  const bool is_drafted = command.has(kInternal) && command.name == kReplyCommand;
+  replies->close(is_drafted ? drafted_microseconds(batch.args_of(step)) : microseconds);
   return outcome;
+}
+
+Keyspace::Needs BatchRunner::run_script(const Batch& batch, const Batch::Step& step,
+                                        Keyspace::Turn turn) {
+  if (turn.index == LogIndex{}) {
+    const ScriptRunner::Outcome outcome = scripts_.run({batch, step, turn, commands_});
+    turn.reply->raw(outcome.reply.joined());
+    return outcome.needs;
+  }
+  turn.reply->error(batch.user.empty()
+                        ? "ERR not executed: the entry has no room for the result of the script; "
+                          "do less in one transaction"
+                        : "ERR not executed: the leader could not run the script; send it again");
+  return {};
 }
 
 /// A string counts once. But each DUMP makes a new one, and so does a change of one that is held.
@@ -193,19 +221,11 @@ bool BatchRunner::may_hold(std::span<const ReplyBytes::Inserted> strings) {
   return true;
 }
 
-bool BatchRunner::has_long_key(const Command& command, Args args) {
-  const auto is_long = [](std::string_view argument) { return argument.size() > kKeyBytesMax; };
-  if (std::ranges::none_of(args, is_long)) return false;
-  command.find_keys(args, key_positions_);
-  return std::ranges::any_of(key_positions_, [&](std::size_t at) { return is_long(args[at]); });
-}
-
 /// The microseconds since the last call.
 std::uint32_t BatchRunner::lap() {
   if (!clock_) return 0;
   const Instant start = std::exchange(lap_start_, clock_());
-  const auto taken = std::chrono::round<std::chrono::microseconds>(lap_start_ - start);
-  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(taken.count(), 0, UINT32_MAX));
+  return whole_microseconds(lap_start_ - start);
 }
 
 void BatchRunner::add_to_prefetch(const Batch& batch) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kv/batch.hpp"
+#include "kv/command_runner.hpp"
 #include "kv/keys/databases.hpp"
 #include "kv/keys/event_collector.hpp"
 #include "kv/keys/keyspace.hpp"
@@ -15,19 +16,29 @@
 #include "kv/replies.hpp"
 #include "proa/base/fn.hpp"
 #include "proa/base/time.hpp"
+#include "proa/port/fsm.hpp"
 
 namespace proa::kv {
+
+class ScriptRunner;
 
 /// Runs the commands of decoded batches. Threads: one at a time.
 class BatchRunner {
  public:
   /// `clock` may be empty.
-  BatchRunner(Databases& databases, EventCollector& events, Fn<Instant()> clock)
-      : databases_(databases), keys_(databases, events), clock_(std::move(clock)) {}
+  BatchRunner(Databases& databases, EventCollector& events, ScriptRunner& scripts,
+              Fn<Instant()> clock)
+      : databases_(databases),
+        commands_(databases, events),
+        keys_(commands_.keys()),
+        scripts_(scripts),
+        clock_(std::move(clock)) {}
 
-  /// Removes some expired keys, and runs an entry at the time of the log. `replies` is nullptr if
-  /// none are wanted.
-  void apply(const Batch& batch, LogIndex index, Replies* replies);
+  /// `batch` is the command of `entry`. `replies` is nullptr if none are wanted.
+  void apply(const Batch& batch, const Committed& entry, Replies* replies);
+  /// What `apply` does before the first command: it moves the time of the log, and removes some
+  /// expired keys. Nothing: a watched key has changed.
+  std::optional<Keyspace::Turn> begin_entry(const Batch& batch, const Committed& entry);
   /// See Store::Reader::answer.
   std::optional<Replies> answer(const Batch& batch, UnixTime now, std::size_t reply_bytes);
   void touch(const Batch& batch, UnixTime now);
@@ -37,13 +48,11 @@ class BatchRunner {
   void add_to_prefetch(const Batch& batch);
   void prefetch() { prefetcher_.run(); }
 
+  CommandRunner& commands() { return commands_; }
   const Keyspace::Counts& counts() const { return keys_.counts(); }
 
  private:
-  struct Outcome {
-    Keyspace::Needs needs = {};
-    std::optional<Wait> wait = {};
-  };
+  using Outcome = CommandRunner::Outcome;
 
   /// Knows strings by their addresses. These differ in every run, so it shows no order.
   class HeldStrings {
@@ -66,19 +75,20 @@ class BatchRunner {
   void begin_replies(const Batch& batch, Replies& replies);
   /// `turn` has the index, the time and the origin.
   Outcome run(const Batch& batch, std::size_t position, Keyspace::Turn turn, Replies* replies);
+  Keyspace::Needs run_script(const Batch& batch, const Batch::Step& step, Keyspace::Turn turn);
   bool may_hold(std::span<const ReplyBytes::Inserted> strings);
-  bool has_long_key(const Command& command, Args args);
   std::uint32_t lap();
   void add_keys(const Batch& batch, std::size_t first_step);
 
   Databases& databases_;
-  Keyspace keys_;
+  CommandRunner commands_;
+  Keyspace& keys_;  ///< of `commands_`
+  ScriptRunner& scripts_;
   Fn<Instant()> clock_;
   Instant lap_start_ = {};
   std::size_t reply_text_max_ = 0;
   HeldStrings held_ = {};  ///< the long strings in the replies of this batch
   std::size_t held_bytes_ = 0;
-  Random seeds_{0};  ///< for reads
   Prefetcher prefetcher_ = {};
   std::vector<std::size_t> key_positions_ = {};
 };

@@ -23,6 +23,10 @@ enum class Defined : std::uint8_t {
 };
 inline constexpr std::size_t kDefinedKinds = 6;
 
+/// A name of Defined::importing. While it exists the time of the log stands still, so no key
+/// expires, and commands with kWrite but without kInternal are refused.
+inline constexpr std::string_view kFollowing = "following";
+
 /// Replicated texts that belong to no database, by their names. A copy takes constant time.
 /// Threads: one at a time for each copy.
 class Definitions {

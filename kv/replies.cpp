@@ -108,6 +108,10 @@ void ReplyWriter::verbatim(std::string_view text) {
   into_->text.append(kFormat).append(text).append("\r\n");
 }
 
+void ReplyWriter::raw(std::string_view resp) {
+  if (is_wanted()) into_->text.append(resp);
+}
+
 void ReplyWriter::nil() { is_resp3() ? line('_', "") : line('$', "-1"); }
 
 void ReplyWriter::nil_array() { is_resp3() ? line('_', "") : line('*', "-1"); }
@@ -136,6 +140,11 @@ void ReplyWriter::before(std::size_t mark, void (ReplyWriter::*head_of)(std::uin
 std::string_view Replies::text_of(std::size_t reply) const {
   const std::size_t begin = reply == 0 ? 0 : all[reply - 1].end;
   return std::string_view{bytes.text}.substr(begin, all[reply].end - begin);
+}
+
+std::uint32_t whole_microseconds(std::chrono::nanoseconds time) {
+  const auto rounded = std::chrono::round<std::chrono::microseconds>(time);
+  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(rounded.count(), 0, UINT32_MAX));
 }
 
 // The first byte; End; the text; the number of replies, each with its length and time; the number

@@ -54,6 +54,7 @@ class ReplyWriter {
   void bulk_or_nil(std::optional<std::string_view> value) { value ? bulk(*value) : nil(); }
   void number(double value);             ///< a score; a bulk string in RESP2
   void verbatim(std::string_view text);  ///< text for people
+  void raw(std::string_view resp);       ///< a whole reply
   void nil();
   void nil_array();  ///< instead of an array
 
@@ -96,7 +97,7 @@ struct Wait {
 /// The replies to the first commands of a batch, in their order.
 struct Replies {
   enum class End : std::uint8_t {
-    done,             ///< a read may have answered only some commands; ask again for the others
+    done,             ///< a read or a draft may have run only some commands; send the others again
     watched_changed,  ///< no command has run
     out_of_memory,    ///< no command has run: the leader has refused the batch
     waits,            ///< the last command blocks; its reply is that for a timeout
@@ -118,6 +119,9 @@ struct Replies {
   /// Ends the reply that was written to `bytes`.
   void close(std::uint32_t microseconds = 0) { all.push_back({bytes.text.size(), microseconds}); }
 };
+
+/// For Replies::One.
+std::uint32_t whole_microseconds(std::chrono::nanoseconds time);
 
 /// For another server. The first byte is kEncodedReplies, which no reply of level 1 begins with.
 inline constexpr std::uint8_t kEncodedReplies = 255;

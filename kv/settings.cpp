@@ -81,12 +81,13 @@ SettingSet set_policy(Settings& settings, std::string_view value) {
 }
 
 template <class Number>
-SettingSet set_number(Number& setting, std::string_view value, std::int64_t min) {
+SettingSet set_number(Number& setting, std::string_view value, std::int64_t min,
+                      std::int64_t max = INT64_MAX) {
   const std::optional<std::int64_t> number = parse_integer(value);
   if (!number) return std::unexpected{"argument couldn't be parsed into an integer"};
-  if (*number < min) {
+  if (*number < min || *number > max) {
     return std::unexpected{"argument must be between " + std::to_string(min) + " and " +
-                           std::to_string(INT64_MAX) + " inclusive"};
+                           std::to_string(max) + " inclusive"};
   }
   setting = static_cast<Number>(*number);
   return {};
@@ -98,7 +99,16 @@ struct SettingRow {
   std::string (*shown)(const Settings&) = nullptr;
 };
 
+constexpr std::string_view kScriptTimeSetting = "busy-reply-threshold";
+constexpr std::string_view kScriptTimeAlias = "lua-time-limit";
+constexpr std::int64_t kScriptMillisecondsMax = 600'000;
+
 constexpr auto kSettingRows = std::to_array<SettingRow>({
+    {kScriptTimeSetting,
+     [](Settings& all, std::string_view value) {
+       return set_number(all.script_milliseconds_max, value, 1, kScriptMillisecondsMax);
+     },
+     [](const Settings& all) { return std::to_string(all.script_milliseconds_max); }},
     {"maxmemory", set_memory_max,
      [](const Settings& all) { return std::to_string(all.memory_max.value_or(0)); }},
     {"maxmemory-policy", set_policy,
@@ -122,6 +132,7 @@ std::map<std::string, std::string> Settings::shown() const {
   std::map<std::string, std::string> all;
   for (const SettingRow& row : kSettingRows)
     all.emplace(row.name, row.shown(*this));
+  all.emplace(kScriptTimeAlias, std::to_string(script_milliseconds_max));
   if (!memory_max) all.erase("maxmemory");
   return all;
 }
@@ -129,7 +140,9 @@ std::map<std::string, std::string> Settings::shown() const {
 Result<void> Settings::set(std::string_view name, std::string_view value) {
   constexpr std::size_t kShownBytesMax = 128;
   const std::string given{name.substr(0, kShownBytesMax)};
-  const auto* const row = std::ranges::find(kSettingRows, to_lower(given), &SettingRow::name);
+  const std::string lower = to_lower(given);
+  const std::string_view wanted = lower == kScriptTimeAlias ? kScriptTimeSetting : lower;
+  const auto* const row = std::ranges::find(kSettingRows, wanted, &SettingRow::name);
   if (row == kSettingRows.end()) {
     return fail(Errc::invalid_config,
                 "ERR Unknown option or number of arguments for CONFIG SET - '" + given + "'");

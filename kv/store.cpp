@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kv/batch_runner.hpp"
+#include "kv/drafts/drafter.hpp"
 #include "kv/keys/image_lease.hpp"
 #include "kv/keys/key_sampler.hpp"
 #include "kv/keys/snapshot_format.hpp"
@@ -16,8 +17,6 @@ namespace {
 
 /// So many entries are decoded and prefetched together.
 constexpr std::size_t kEntriesPerGroup = 32;
-/// A decoded batch with more arguments does not keep its memory.
-constexpr std::size_t kKeptArgumentsMax = 4096;
 /// Store::Reader::prefetch does not decode a longer batch.
 constexpr std::size_t kPrefetchedBatchBytesMax = 1024;
 
@@ -48,14 +47,6 @@ Error exceeds_memory(const std::string& data, std::uint64_t capacity) {
                     "it with --memory-limit off"};
 }
 
-bool is_of_level_1(const Committed& entry) {
-  return entry.command.empty() || static_cast<std::uint8_t>(entry.command.front()) < kBatchVersion;
-}
-
-void release_if_large(Batch& batch) {
-  if (batch.arguments.capacity() + batch.watched.capacity() > kKeptArgumentsMax) batch = {};
-}
-
 }  // namespace
 
 struct Store::State {
@@ -64,9 +55,18 @@ struct Store::State {
     Result<void> result = {};
   };
 
-  State(std::uint64_t bytes_max, Fn<Instant()> clock)
-      : capacity(bytes_max), runner(databases, events, std::move(clock)) {}
+  State(Options& options, ScriptControl& control)
+      : capacity(options.capacity),
+        clock(std::move(options.clock)),
+        scripts(databases, control,
+                {options.script_clock ? std::move(options.script_clock) : shared_clock(),
+                 options.logger, capacity}),
+        runner(databases, events, scripts, shared_clock()) {}
 
+  Fn<Instant()> shared_clock() {
+    if (!clock) return {};
+    return [this] { return clock(); };
+  }
   void apply(std::span<const Committed> entries, Responses& responses);
   void decode(std::span<const Committed> entries);
   Result<Replies> apply_batch(const Committed& entry, const Decoded& decoded, bool is_wanted);
@@ -76,9 +76,12 @@ struct Store::State {
   Figures figures() const;
 
   std::uint64_t capacity;
+  Fn<Instant()> clock;
   Databases databases = {};
   EventCollector events = {};
+  ScriptRunner scripts;
   BatchRunner runner;
+  Drafter drafter{databases, scripts};
   std::optional<Error> failure = {};
   std::shared_ptr<ReturnedImages> returned_images = std::make_shared<ReturnedImages>();
   std::vector<Decoded> group = {};
@@ -96,7 +99,7 @@ void Store::State::apply(std::span<const Committed> entries, Responses& response
     if (position % kEntriesPerGroup == 0) decode(entries.subspan(position));
     const Committed& entry = entries[position];
     const bool is_wanted = responses.wanted(position);
-    if (is_of_level_1(entry)) {
+    if (Batch::is_of_level_1(entry.command)) {
       level1::Reply reply = apply_old(entry, is_wanted);
       if (is_wanted) responses.set(position, std::move(reply));
       ++commands_applied;
@@ -105,7 +108,7 @@ void Store::State::apply(std::span<const Committed> entries, Responses& response
       Result<Replies> replies = apply_batch(entry, decoded, is_wanted);
       if (is_wanted) responses.set(position, std::move(replies));
       commands_applied += decoded.result ? std::max<std::size_t>(decoded.batch.steps.size(), 1) : 1;
-      release_if_large(decoded.batch);
+      decoded.batch.release_if_large();
     }
     if (databases.bytes() > capacity && !failure)
       failure = exceeds_memory("the data of the log", capacity);
@@ -118,7 +121,7 @@ void Store::State::decode(std::span<const Committed> entries) {
   const std::size_t count = std::min(entries.size(), kEntriesPerGroup);
   if (group.size() < count) group.resize(count);
   for (std::size_t at = 0; at < count; ++at) {
-    if (is_of_level_1(entries[at])) continue;
+    if (Batch::is_of_level_1(entries[at].command)) continue;
     group[at].result = group[at].batch.decode(entries[at].command);
     if (group[at].result && count > 1) runner.add_to_prefetch(group[at].batch);
   }
@@ -131,11 +134,8 @@ Result<Replies> Store::State::apply_batch(const Committed& entry, const Decoded&
     stop_at(entry, decoded.result.error());
   if (failure) return fail(*failure);
   if (!decoded.result) return fail(decoded.result.error());
-  if (!databases.log_time) databases.to_change(0).remember_deletions(previous(entry.index));
-  databases.log_time = std::max(databases.now(), unix_time(entry.appended_at));
-  databases.has_batches = true;
   Replies replies;
-  runner.apply(decoded.batch, entry.index, is_wanted ? &replies : nullptr);
+  runner.apply(decoded.batch, entry, is_wanted ? &replies : nullptr);
   return replies;
 }
 
@@ -187,14 +187,15 @@ Store::Figures Store::State::figures() const {
     figures.all.expiring_keys += table.expiring();
     next = earlier_deadline(next, table.next_deadline());
   }
-  if (next != UnixTime{}) figures.next_deadline = wall_time(next);
+  const bool can_come = next <= databases.now() || !databases.is_following();
+  if (next != UnixTime{} && can_come) figures.next_deadline = wall_time(next);
   return figures;
 }
 
 Store::Store() : Store(Options{}) {}
 
 Store::Store(Options options)
-    : state_(std::make_unique<State>(options.capacity, std::move(options.clock))),
+    : state_(std::make_unique<State>(options, scripts_)),
       stopped_(std::move(options.stopped)),
       capacity_(options.capacity) {
   state_.with([&](const auto& state) { publish(*state); });
@@ -213,6 +214,12 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
   });
   if (!events.empty()) tell(std::move(events));
   if (failure) report(*std::move(failure));
+}
+
+void Store::draft(std::span<const Committed> round, Drafts& drafts) {
+  state_.with([&](const auto& state) {
+    if (!state->failure) state->drafter.draft(round, drafts);
+  });
 }
 
 void Store::publish(const State& state) {
@@ -284,7 +291,7 @@ Result<std::int64_t> Store::restore_at(ByteSource& source, UnixTime time_max, Lo
 void Store::serve(State& state, Fn<void(Reader&)>& use) const {
   Reader reader{state};
   use(reader);
-  release_if_large(state.read);
+  state.read.release_if_large();
   published_.with([&](Published& published) {
     published.figures.hits = state.runner.counts().hits;
     published.figures.misses = state.runner.counts().misses;
@@ -333,7 +340,7 @@ std::uint64_t Store::Reader::bytes_of(std::uint8_t database, std::string_view ke
 
 std::vector<Store::Sample> Store::Reader::sample(std::size_t count, bool only_expiring,
                                                  WallTime now) {
-  const UnixTime time = std::max(unix_time(now), state_.databases.now());
+  const UnixTime time = state_.databases.time_at(unix_time(now));
   std::vector<Sample> samples;
   while (samples.size() < count) {
     const auto [database, record] = draw_key(state_.databases, only_expiring, state_.random);
@@ -358,6 +365,15 @@ void Store::set_listener(Fn<void(Events)> listener) {
 
 void Store::set_interest(Interest interest) {
   interest_.with([&](Interest& present) { present = interest; });
+}
+
+void Store::set_script_memory(ScriptMemory memory) {
+  scripts_.memory.with([&](ScriptMemory& present) { present = memory; });
+}
+
+void Store::set_subscriber_counts(SubscriberCounts counts) {
+  auto next = counts ? std::make_shared<SubscriberCounts>(std::move(counts)) : nullptr;
+  scripts_.subscriber_counts.with([&](auto& present) { present.swap(next); });
 }
 
 Store::Figures Store::figures() const {

@@ -9,6 +9,7 @@
 
 #include "kv/batch.hpp"
 #include "kv/definitions.hpp"
+#include "kv/drafts/script_control.hpp"
 #include "kv/events.hpp"
 #include "kv/limits.hpp"
 #include "kv/replies.hpp"
@@ -16,6 +17,7 @@
 #include "kv/unix_time.hpp"
 #include "proa/base/fn.hpp"
 #include "proa/base/guarded.hpp"
+#include "proa/base/logger.hpp"
 #include "proa/port/fsm.hpp"
 
 namespace proa::kv {
@@ -31,7 +33,7 @@ namespace proa::kv {
 /// since the first entry of version 2 or more. It never goes back.
 ///
 /// Threads: as Fsm; all other functions: any. `read` and `failure` wait while a batch is applied or
-/// another thread reads, which may take seconds.
+/// drafted or another thread reads, which may take seconds.
 class Store final : public Fsm {
   struct State;
 
@@ -43,6 +45,10 @@ class Store final : public Fsm {
     /// process without a word. During a restore the old and the new keys count.
     std::uint64_t capacity = UINT64_MAX;
     Fn<Instant()> clock = {};  ///< for Replies::One::microseconds
+    /// For the limits of scripts; empty: `clock`. Without both, each call of ScriptHost::must_end
+    /// counts as 10 microseconds.
+    Fn<Instant()> script_clock = {};
+    std::shared_ptr<Logger> logger = {};  ///< for redis.log
   };
 
   /// A key that eviction may choose.
@@ -60,7 +66,8 @@ class Store final : public Fsm {
   class Reader {
    public:
     /// Runs the commands of an encoded batch, until the text of the replies has `reply_bytes` at
-    /// the end of a command or transaction. `now` is the time of the leader.
+    /// the end of a command or transaction, or until scripts have taken 50 ms there. `now` is the
+    /// time of the leader.
     ///
     /// Nothing: a key that a command reads has expired by `now`, but not yet in the log; or a key
     /// to watch is absent, and the store does not yet remember deletions. Then append an entry
@@ -124,6 +131,10 @@ class Store final : public Fsm {
   /// Each block of a snapshot has a checksum, and only a complete state replaces the old one.
   bool restore_detects_damage() const override { return true; }
   DigestTask digest() override;
+  bool needs_draft(ByteView command) const override { return Batch::has_user(command); }
+  /// After 50 ms, or 4 MiB of results, it ends the round, and cuts the present batch after a
+  /// command or transaction. The scripts of a transaction share one time limit.
+  void draft(std::span<const Committed> round, Drafts& drafts) override;
 
   /// Calls `use` with the applied state. It must not call the store.
   void read(Fn<void(Reader&)> use) const;
@@ -140,6 +151,11 @@ class Store final : public Fsm {
   std::uint64_t restores() const;
   std::shared_ptr<const Settings> settings() const;
   std::shared_ptr<const Hash> users() const;  ///< see Definitions::of
+  /// Ends the script that is running, if it has taken 20 ms. False: there is none.
+  bool kill_script() { return scripts_.kill(); }
+  void set_script_memory(ScriptMemory memory);
+  /// For the commands of scripts. It runs inside `draft` and `read`.
+  void set_subscriber_counts(SubscriberCounts counts);
 
   std::optional<Error> failure() const;
 
@@ -154,6 +170,7 @@ class Store final : public Fsm {
   void tell(Events events);
   void report(Error failure);
 
+  ScriptControl scripts_;
   Guarded<std::unique_ptr<State>> state_;
   mutable Guarded<Published> published_;
   Guarded<Interest> interest_;

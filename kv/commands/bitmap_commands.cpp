@@ -50,7 +50,7 @@ void setbit(Call& call) {
   if (!before) return;
   const std::int64_t old_value = bit_at(*before, *offset) ? 1 : 0;
   if (old_value != *value || *offset / 8 >= before->size()) {
-    const auto text = call.keys.write_string(call.args[1], *offset / 8 + 1);
+    const auto text = call.keys.write_string(call.args[1], *offset / 8 + 1, *offset / 8);
     if (!text) return;
     set_bit(*text, *offset, *value == 1);
     call.keys.changed(call.args[1], EventClass::string, "setbit");
@@ -171,6 +171,9 @@ void bitop(Call& call) {
   call.reply.count(length);
 }
 
+/// In bytes.
+std::uint64_t end_of(const BitField& field) { return (field.offset + field.bits + 7) / 8; }
+
 struct BitFieldStep {
   enum class Kind : std::uint8_t { get, set, add };
 
@@ -202,7 +205,7 @@ class BitFieldSteps {
     std::uint64_t bytes = 0;
     while (const BitFieldStep* step = next()) {
       if (step->kind == BitFieldStep::Kind::get) continue;
-      bytes = std::max(bytes, (step->field.offset + step->field.bits + 7) / 8);
+      bytes = std::max(bytes, end_of(step->field));
     }
     if (bytes > kStringBytesMax && error_.empty()) error_ = kInvalidBitOffset;
     return error_.empty() ? bytes : 0;
@@ -266,9 +269,8 @@ class BitFieldSteps {
 
 std::uint64_t bitfield_extends_to(Args args) { return BitFieldSteps{args}.written_bytes(); }
 
-/// `written` is the same memory as `text`, if a step writes.
-void run_bitfield_steps(Call& call, std::string_view text, std::span<char> written,
-                        bool has_grown) {
+/// If a step writes, `text` is from Keyspace::write_string and long enough, so it does not move.
+void run_bitfield_steps(Call& call, std::string_view text, bool has_grown) {
   const std::size_t mark = call.reply.mark();
   std::uint64_t count = 0;
   bool has_changed = false;
@@ -280,7 +282,9 @@ void run_bitfield_steps(Call& call, std::string_view text, std::span<char> writt
     if (step->kind == BitFieldStep::Kind::set) after = step->field.fit(step->value, step->overflow);
     after ? call.reply.integer(adds ? *after : before) : call.reply.nil();
     if (!after || step->kind == BitFieldStep::Kind::get) continue;
-    step->field.write(written, *after);
+    const BitField& field = step->field;
+    const auto written = call.keys.write_string(call.args[1], end_of(field), field.offset / 8);
+    if (written) field.write(*written, *after);
     has_changed = has_changed || has_grown || *after != before;
   }
   call.reply.before(mark, &ReplyWriter::array, count);
@@ -296,9 +300,9 @@ void bitfield(Call& call) {
   }
   const std::optional<std::string_view> before = read_bitmap(call, call.args[1]);
   if (!before) return;
-  if (length == 0) return run_bitfield_steps(call, *before, {}, /*has_grown=*/false);
-  const auto text = call.keys.write_string(call.args[1], length);
-  if (text) run_bitfield_steps(call, {text->data(), text->size()}, *text, before->size() < length);
+  if (length == 0) return run_bitfield_steps(call, *before, /*has_grown=*/false);
+  const auto text = call.keys.write_string(call.args[1], length, length);
+  if (text) run_bitfield_steps(call, {text->data(), text->size()}, before->size() < length);
 }
 
 constexpr auto kBitmapRows = std::to_array<Command>({

@@ -49,7 +49,7 @@ void add_to_dense_hyperloglog(Call& call, std::string_view text) {
   for (const std::string_view element : call.args.subspan(2)) {
     const hyperloglog::Mark mark = hyperloglog::mark_of(element);
     if (!written && hyperloglog::dense_register(text, mark.index) >= mark.value) continue;
-    if (!written) written = call.keys.write_string(call.args[1], 0);
+    if (!written) written = call.keys.write_string(call.args[1], text.size(), 0);
     if (!written) return;
     hyperloglog::raise_dense(*written, mark);
   }

@@ -223,7 +223,7 @@ void write_into_string(const Call& call, std::uint64_t offset, std::string_view 
                        std::string_view event) {
   if (offset + part.size() > kStringBytesMax)
     return call.reply.error("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
-  const auto bytes = call.keys.write_string(call.args[1], offset + part.size());
+  const auto bytes = call.keys.write_string(call.args[1], offset + part.size(), offset);
   if (!bytes) return;
   std::ranges::copy(part, bytes->subspan(offset).begin());
   call.reply.count(bytes->size());

@@ -65,7 +65,8 @@ std::string shown(std::string_view resp) {
   return text;
 }
 
-TestStore::TestStore(UnixTime start) : now(start) {
+TestStore::TestStore(UnixTime start, Store::Options options)
+    : store(std::move(options)), now(start) {
   store.set_interest({.messages = true});
   store.set_listener([this](const Events& events) {
     for (const Events::Message& message : events.messages) {
@@ -89,7 +90,11 @@ std::string TestStore::resp(const Words& words) {
 }
 
 SharedBytes TestStore::batch_of(const std::vector<Words>& commands) const {
-  BatchWriter writer;
+  const auto is_script = [](const Words& words) {
+    const Command* const row = row_of(words);
+    return row != nullptr && row->has(kScript);
+  };
+  BatchWriter writer{0, {}, std::ranges::any_of(commands, is_script) ? user : ""};
   for (const Words& words : commands)
     writer.add(context, std::vector<std::string_view>{words.begin(), words.end()});
   return writer.take();
@@ -106,7 +111,11 @@ Replies TestStore::run(const std::vector<Words>& commands) {
 
 Replies TestStore::as_entry(const SharedBytes& batch) {
   index = next(index);
-  const Committed entry{.index = index, .appended_at = wall_time(now), .command = batch};
+  Committed entry{.index = index, .appended_at = wall_time(now), .command = batch};
+  KeptDrafts drafts;
+  if (store.needs_draft(batch)) store.draft({&entry, 1}, drafts);
+  last_entry = drafts.replaced.empty() ? batch : drafts.replaced.at(0);
+  entry.command = last_entry;
   OneResponse one;
   store.apply({&entry, 1}, one);
   return std::any_cast<Result<Replies>&>(one.response).value();

@@ -1,5 +1,7 @@
 #include "kv/keys/databases.hpp"
 
+#include "kv/keys/journal.hpp"
+
 namespace proa::kv {
 
 // Database 0 begins later to remember deletions, since a snapshot of version 1 has none.
@@ -7,6 +9,8 @@ Databases::Databases() {
   for (Table& table : std::span{tables_}.subspan(1))
     table.remember_deletions(LogIndex{});
 }
+
+void Databases::attach_journal(Table& table) { journal_->attach(table); }
 
 void Databases::tidy() {
   for (Table& table : used()) {

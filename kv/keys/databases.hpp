@@ -35,9 +35,17 @@ class Databases : public StoreFacts {
   Databases();
 
   UnixTime now() const { return log_time.value_or(UnixTime{}); }
+  /// See kFollowing.
+  bool is_following() const {
+    return !definitions.of(Defined::importing)->empty() &&
+           definitions.find(Defined::importing, kFollowing);
+  }
+  /// The time of a command, if a clock shows `clock`.
+  UnixTime time_at(UnixTime clock) const { return is_following() ? now() : std::max(now(), clock); }
   const Table& operator[](std::size_t database) const { return tables_[database]; }
   Table& to_change(std::size_t database) {
     used_ = std::max(used_, database + 1);
+    if (journal_ != nullptr) attach_journal(tables_[database]);
     return tables_[database];
   }
   /// Later ones were never changed.
@@ -49,8 +57,12 @@ class Databases : public StoreFacts {
   DatabasesImage image() const;
 
  private:
+  friend Journal;
+  void attach_journal(Table& table);
+
   std::array<Table, kDatabases> tables_ = {};
   std::size_t used_ = 1;
+  Journal* journal_ = nullptr;  ///< only in a draft
 };
 
 }  // namespace proa::kv

@@ -1,7 +1,10 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <vector>
 
 #include "proa/base/ids.hpp"
@@ -13,6 +16,9 @@ namespace proa::kv {
 /// all unknown keys count as changed at that time. The result depends only on the calls, so all
 /// servers agree. Threads: one at a time.
 class DeletedKeys {
+  static constexpr std::size_t kSets = 1024;
+  static constexpr std::size_t kKeysPerSet = 16;
+
  public:
   struct Key {
     std::uint32_t hash = 0;
@@ -32,9 +38,19 @@ class DeletedKeys {
   LogIndex forgotten() const { return forgotten_; }  ///< the latest change of a forgotten key
   const std::vector<Key>& keys() const { return keys_; }
 
+  /// What `restore` needs to take back all changes since begin_saving.
+  struct Saved {
+    bool is_on = false;
+    LogIndex forgotten = {};
+    std::map<std::size_t, std::array<Key, kKeysPerSet>> sets = {};  ///< older than `all`
+    std::optional<std::vector<Key>> all = {};
+  };
+  Saved begin_saving() const;
+  void save_set(std::uint32_t hash, Saved& saved) const;  ///< before each `add`
+  void save_all(Saved& saved);                            ///< before each `forget`
+  void restore(Saved saved);
+
  private:
-  static constexpr std::size_t kSets = 1024;
-  static constexpr std::size_t kKeysPerSet = 16;
   static std::size_t set_of(std::uint32_t hash) { return hash % kSets * kKeysPerSet; }
 
   /// The hash decides the set, which is filled from its first place. Empty until a key is added.

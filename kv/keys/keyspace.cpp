@@ -31,6 +31,7 @@ bool is_empty_collection(const Record& record) {
 void Keyspace::begin(const Turn& turn) {
   turn_ = turn;
   needs_ = {};
+  may_have_changed_ = false;
 }
 
 Keyspace::Needs Keyspace::end() {
@@ -56,6 +57,7 @@ Table& Keyspace::table_to_change() { return databases_.to_change(turn_.database)
 
 bool Keyspace::may_change() {
   needs_.log |= !turn_.may_change;
+  may_have_changed_ = turn_.may_change;
   return turn_.may_change;
 }
 
@@ -186,7 +188,8 @@ void Keyspace::close_all() {
   }
 }
 
-std::optional<std::span<char>> Keyspace::write_string(std::string_view key, std::size_t bytes_min) {
+std::optional<std::span<char>> Keyspace::write_string(std::string_view key, std::size_t bytes_min,
+                                                      std::size_t first_changed) {
   if (!may_change()) return std::nullopt;
   PROA_ASSERT(bytes_min <= kStringBytesMax);
   const KeyView wanted{key};
@@ -201,7 +204,7 @@ std::optional<std::span<char>> Keyspace::write_string(std::string_view key, std:
   } else {
     count_use(*record);
   }
-  return table_to_change().edit_text(wanted, turn_.index, bytes_min);
+  return table_to_change().edit_text(wanted, turn_.index, bytes_min, first_changed);
 }
 
 template <class Content>

@@ -51,8 +51,11 @@ class Keyspace {
   /// nullptr inside: there is no such key. Nothing: it has another type, and the reply is written.
   std::optional<const Record*> read_string(std::string_view key);
   /// The bytes of a string, to be changed. Zeros extend it to `bytes_min`, also for an absent key.
-  /// Repeated growth copies little. Valid until the next change of the key. Nothing: as above.
-  std::optional<std::span<char>> write_string(std::string_view key, std::size_t bytes_min);
+  /// Only those from `first_changed` to before `bytes_min` may change, or a draft would not take
+  /// the change back. Repeated growth copies little. Valid until the next change of the key.
+  /// Nothing: as above.
+  std::optional<std::span<char>> write_string(std::string_view key, std::size_t bytes_min,
+                                              std::size_t first_changed);
 
   // These replace a value of any type. With UnixTime{} the key does not expire; with a deadline
   // that has passed it is deleted.
@@ -120,6 +123,7 @@ class Keyspace {
   Keyspace(Databases& databases, EventCollector& events) : databases_(databases), events_(events) {}
   void begin(const Turn& turn);
   Needs end();
+  bool may_have_changed() const { return may_have_changed_; }  ///< since `begin`
   bool is_unchanged(std::string_view key, std::int64_t version);
   /// Removes at most so many expired keys, and as many fields, the earliest first.
   void erase_due(std::size_t count_max);
@@ -154,6 +158,7 @@ class Keyspace {
   EventCollector& events_;
   Turn turn_ = {};
   Needs needs_ = {};
+  bool may_have_changed_ = false;
   std::vector<Open> opens_ = {};
   Counts counts_ = {};
   Random usage_random_{0};

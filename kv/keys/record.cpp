@@ -173,9 +173,9 @@ bool Record::set_text(std::string_view text, UnixTime deadline) {
   return true;
 }
 
-bool Record::extend_text(std::size_t bytes) {
+bool Record::extend_text(std::size_t bytes, std::size_t idle_owners) {
   if (kind_ == kLongString) {
-    make_editable(*long_text(), bytes);
+    make_editable(*long_text(), bytes, idle_owners);
     return true;
   }
   const std::size_t before = text_bytes_;

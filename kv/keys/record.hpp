@@ -103,8 +103,8 @@ class alignas(8) Record {
   void set_modified(LogIndex index);
   bool set_deadline(UnixTime deadline);
   bool set_text(std::string_view text, UnixTime deadline);
-  /// Extends a string with zeros to `bytes`.
-  bool extend_text(std::size_t bytes);
+  /// Extends a string with zeros to `bytes`. For `idle_owners` see make_editable.
+  bool extend_text(std::size_t bytes, std::size_t idle_owners);
   std::span<char> text_to_change();  ///< after extend_text
   template <class Collection>
   Collection* to_change() {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kv/keys/journal.hpp"
 #include "proa/base/assert.hpp"
 
 namespace proa::kv {
@@ -28,12 +29,38 @@ const Record& record_of(const Shards& shards, Deadlines::Due due,
 
 }  // namespace
 
+Shared<Record> TableKeys::exchange(KeyView key, Shared<Record>* place, Shared<Record> record) {
+  const Record* const old = place == nullptr ? nullptr : place->get();
+  bytes += record->bytes();
+  due_keys.change(key.hash, old == nullptr ? UnixTime{} : old->deadline(), record->deadline());
+  due_hashes.change(key.hash, old == nullptr ? UnixTime{} : old->first_field_deadline(),
+                    record->first_field_deadline());
+  if (old == nullptr) {
+    shards.writable_shard_of(key.hash).insert(key.hash, std::move(record));
+    ++size;
+    return {};
+  }
+  PROA_ASSERT(!old->is_open());
+  bytes -= old->bytes();
+  return std::exchange(*place, std::move(record));
+}
+
+Shared<Record> TableKeys::remove(KeyView key) {
+  Shared<Record> record = shards.writable_shard_of(key.hash).remove(key);
+  PROA_ASSERT(!record->is_open());
+  bytes -= record->bytes();
+  --size;
+  due_keys.change(key.hash, record->deadline(), {});
+  due_hashes.change(key.hash, record->first_field_deadline(), {});
+  return record;
+}
+
 Shared<Record>* Table::place_of(KeyView key) {
-  return shards_.writable_shard_of(key.hash).place_of(key);
+  return keys_.shards.writable_shard_of(key.hash).place_of(key);
 }
 
 void Table::count_bytes(std::uint64_t before, std::uint64_t after) {
-  bytes_ += after - before;
+  keys_.bytes += after - before;
   if (after > before) added_bytes_ += after - before;
 }
 
@@ -45,79 +72,86 @@ Record& Table::stamp(Record& record, LogIndex index) {
 
 void Table::set_modified(Record& open_record, LogIndex index) { stamp(open_record, index); }
 
-Record& Table::install(std::uint32_t hash, Shared<Record>* place, Shared<Record> record) {
+bool Table::may_change_in_place(KeyView key, const Shared<Record>& record) const {
+  return record.is_alone() && (journal_ == nullptr || journal_->has(key));
+}
+
+Record& Table::install(KeyView key, Shared<Record>* place, Shared<Record> record) {
   Record& fresh = *record;
-  const Record* const old = place == nullptr ? nullptr : place->get();
-  count_bytes(0, fresh.bytes());
-  due_keys_.change(hash, old == nullptr ? UnixTime{} : old->deadline(), fresh.deadline());
-  due_hashes_.change(hash, old == nullptr ? UnixTime{} : old->first_field_deadline(),
-                     fresh.first_field_deadline());
-  if (old == nullptr) {
-    shards_.writable_shard_of(hash).insert(hash, std::move(record));
-    ++size_;
-    return fresh;
+  added_bytes_ += fresh.bytes();
+  Shared<Record> old = keys_.exchange(key, place, std::move(record));
+  if (old) {
+    fresh.usage() = old->usage();
+    fresh.set_modified(old->modified());
   }
-  PROA_ASSERT(!old->is_open());
-  bytes_ -= old->bytes();
-  fresh.usage() = old->usage();
-  fresh.set_modified(old->modified());
-  replaced_.push_back(std::exchange(*place, std::move(record)));
+  retire(key, std::move(old));
   return fresh;
+}
+
+/// `old` is empty for a new key.
+void Table::retire(KeyView key, Shared<Record> old) {
+  if (journal_ != nullptr) journal_->keep(key, old);
+  if (old) replaced_.push_back(std::move(old));
 }
 
 const Record& Table::put(KeyView key, std::string_view text, LogIndex index, UnixTime deadline) {
   Shared<Record>* const place = place_of(key);
-  if (place != nullptr && place->is_alone()) {
+  if (place != nullptr && may_change_in_place(key, *place)) {
     Record& record = **place;
     const UnixTime before = record.deadline();
     if (record.set_text(text, deadline)) {
-      due_keys_.change(key.hash, before, deadline);
+      keys_.due_keys.change(key.hash, before, deadline);
       return stamp(record, index);
     }
   }
-  return stamp(install(key.hash, place, Record::make(key.text, text, deadline)), index);
+  return stamp(install(key, place, Record::make(key.text, text, deadline)), index);
 }
 
 const Record& Table::put(KeyView key, Value value, LogIndex index, UnixTime deadline) {
   Shared<Record> record = Record::make(key.text, std::move(value), deadline);
-  return stamp(install(key.hash, place_of(key), std::move(record)), index);
+  return stamp(install(key, place_of(key), std::move(record)), index);
 }
 
 void Table::set_deadline(KeyView key, LogIndex index, UnixTime deadline) {
   Shared<Record>* const place = place_of(key);
   PROA_ASSERT(place != nullptr);
   const UnixTime before = (*place)->deadline();
-  if (place->is_alone() && (*place)->set_deadline(deadline)) {
-    due_keys_.change(key.hash, before, deadline);
+  if (may_change_in_place(key, *place) && (*place)->set_deadline(deadline)) {
+    keys_.due_keys.change(key.hash, before, deadline);
   } else {
-    install(key.hash, place, (*place)->copy(deadline));
+    install(key, place, (*place)->copy(deadline));
   }
   stamp(**place, index);
 }
 
-std::span<char> Table::edit_text(KeyView key, LogIndex index, std::size_t bytes_min) {
+std::span<char> Table::edit_text(KeyView key, LogIndex index, std::size_t bytes_min,
+                                 std::size_t first_changed) {
   Shared<Record>* const place = place_of(key);
   PROA_ASSERT(place != nullptr && (*place)->type() == Type::string);
+  const std::size_t old_size = (*place)->text().size();
   const auto extend = [&] {
     const std::uint64_t before = (*place)->bytes();
-    const bool has_room = (*place)->extend_text(bytes_min);
+    const std::size_t idle_owners = journal_ == nullptr ? 0 : journal_->owners_of((*place)->text());
+    const bool has_room = (*place)->extend_text(bytes_min, idle_owners);
     count_bytes(before, (*place)->bytes());
     return has_room;
   };
-  if (!place->is_alone() || !extend()) {
-    install(key.hash, place, (*place)->copy((*place)->deadline(), bytes_min));
+  if (!may_change_in_place(key, *place) || !extend()) {
+    install(key, place, (*place)->copy((*place)->deadline(), bytes_min));
     const bool has_room = extend();
     PROA_ASSERT(has_room);
   }
-  return stamp(**place, index).text_to_change();
+  const std::span<char> text = stamp(**place, index).text_to_change();
+  if (journal_ != nullptr) journal_->keep_bytes(text.first(old_size), first_changed, bytes_min);
+  return text;
 }
 
 Table::Opened Table::open(KeyView key) {
   Shared<Record>* const place = place_of(key);
   PROA_ASSERT(place != nullptr && (*place)->type() != Type::string && !(*place)->is_open());
-  if (!place->is_alone()) {
+  if (!may_change_in_place(key, *place)) {
     const std::uint64_t added = added_bytes_;  // the copy shares all nodes
-    install(key.hash, place, (*place)->copy((*place)->deadline()));
+    install(key, place, (*place)->copy((*place)->deadline()));
     added_bytes_ = added;
   }
   Record& record = **place;
@@ -126,7 +160,7 @@ Table::Opened Table::open(KeyView key) {
 }
 
 Table::Opened Table::open_new(KeyView key, Value empty) {
-  Record& record = install(key.hash, nullptr, Record::make(key.text, std::move(empty), {}));
+  Record& record = install(key, nullptr, Record::make(key.text, std::move(empty), {}));
   record.set_open(true);
   return {&record, key.hash, record.bytes(), {}};
 }
@@ -134,66 +168,65 @@ Table::Opened Table::open_new(KeyView key, Value empty) {
 void Table::close(const Opened& opened) {
   opened.record->set_open(false);
   count_bytes(opened.bytes, opened.record->bytes());
-  due_hashes_.change(opened.hash, opened.field_deadline, opened.record->first_field_deadline());
+  keys_.due_hashes.change(opened.hash, opened.field_deadline,
+                          opened.record->first_field_deadline());
 }
 
 bool Table::load(Shared<Record> record) {
   const KeyView key{record->name()};
   if (find(key) != nullptr) return false;
   last_change_ = std::max(last_change_, record->modified());
-  bytes_ += record->bytes();
-  ++size_;
-  shards_.writable_shard_of(key.hash).insert(key.hash, std::move(record));
+  keys_.bytes += record->bytes();
+  ++keys_.size;
+  keys_.shards.writable_shard_of(key.hash).insert(key.hash, std::move(record));
   return true;
 }
 
 void Table::end_load() {
   std::vector<Deadlines::Due> keys;
   std::vector<Deadlines::Due> hashes;
-  shards_.visit_from(0, [&](std::uint32_t hash, const Record& record) {
+  keys_.shards.visit_from(0, [&](std::uint32_t hash, const Record& record) {
     if (record.deadline() != UnixTime{}) keys.push_back({record.deadline(), hash});
     const UnixTime of_field = record.first_field_deadline();
     if (of_field != UnixTime{}) hashes.push_back({of_field, hash});
     return true;
   });
-  due_keys_ = Deadlines{std::move(keys)};
-  due_hashes_ = Deadlines{std::move(hashes)};
+  keys_.due_keys = Deadlines{std::move(keys)};
+  keys_.due_hashes = Deadlines{std::move(hashes)};
 }
 
 bool Table::erase(KeyView key) {
   if (find(key) == nullptr) return false;
-  Shared<Record> record = shards_.writable_shard_of(key.hash).remove(key);
-  PROA_ASSERT(!record->is_open());
-  bytes_ -= record->bytes();
-  --size_;
+  Shared<Record> record = keys_.remove(key);
+  if (journal_ != nullptr) journal_->keep_deleted(key.hash);
   deleted_.add({.hash = key.hash, .modified = record->modified()});
-  due_keys_.change(key.hash, record->deadline(), {});
-  due_hashes_.change(key.hash, record->first_field_deadline(), {});
-  replaced_.push_back(std::move(record));
+  retire(key, std::move(record));
   return true;
 }
 
 void Table::clear() {
-  if (size_ == 0) return;
-  cleared_.add(std::exchange(shards_, {}));
-  due_keys_.clear(cleared_.garbage());
-  due_hashes_.clear(cleared_.garbage());
-  if (last_change_ > deleted_.forgotten()) deleted_.forget(last_change_);
-  size_ = 0;
-  bytes_ = 0;
+  if (keys_.size == 0) return;
+  if (journal_ != nullptr) journal_->keep_all(keys_);
+  TableKeys old = std::exchange(keys_, {});
+  cleared_.add(std::move(old.shards));
+  old.due_keys.clear(cleared_.garbage());
+  old.due_hashes.clear(cleared_.garbage());
+  if (last_change_ > deleted_.forgotten()) forget_deleted(last_change_);
 }
 
 void Table::swap_keys(Table& other, LogIndex index) {
-  if (this == &other || (size_ == 0 && other.size_ == 0)) return;
-  std::swap(shards_, other.shards_);
-  std::swap(size_, other.size_);
-  std::swap(bytes_, other.bytes_);
-  std::swap(due_keys_, other.due_keys_);
-  std::swap(due_hashes_, other.due_hashes_);
+  if (this == &other || (keys_.size == 0 && other.keys_.size == 0)) return;
+  if (journal_ != nullptr) journal_->swap_keys(*other.journal_);
+  std::swap(keys_, other.keys_);
   for (Table* const table : {this, &other}) {
     table->swapped_at_ = index;
     table->remember_deletions(index);
   }
+}
+
+void Table::forget_deleted(LogIndex index) {
+  if (journal_ != nullptr) journal_->keep_all_deleted();
+  deleted_.forget(index);
 }
 
 std::size_t Table::free_replaced() {
@@ -209,21 +242,21 @@ std::size_t Table::free_replaced() {
 
 UnixTime Table::next_deadline() const {
   if (!cleared_.empty()) return UnixTime{1};
-  return earlier_deadline(due_keys_.first(), due_hashes_.first());
+  return earlier_deadline(keys_.due_keys.first(), keys_.due_hashes.first());
 }
 
 const Record& Table::expiring_at(std::uint64_t rank) const {
-  return record_of(shards_, due_keys_[rank], &Record::deadline);
+  return record_of(keys_.shards, keys_.due_keys[rank], &Record::deadline);
 }
 
 const Record* Table::due_hash(UnixTime time) const {
-  if (!due_hashes_.is_due(time)) return nullptr;
-  return &record_of(shards_, due_hashes_[0], &Record::first_field_deadline);
+  if (!keys_.due_hashes.is_due(time)) return nullptr;
+  return &record_of(keys_.shards, keys_.due_hashes[0], &Record::first_field_deadline);
 }
 
 std::size_t Table::erase_due(UnixTime time, std::size_t keys_max) {
   std::size_t erased = 0;
-  for (; erased < keys_max && due_keys_.is_due(time); ++erased)
+  for (; erased < keys_max && keys_.due_keys.is_due(time); ++erased)
     erase(KeyView{expiring_at(0).name()});
   expired_ += erased;
   return erased;
@@ -231,7 +264,7 @@ std::size_t Table::erase_due(UnixTime time, std::size_t keys_max) {
 
 void Table::remember_deletions(LogIndex index) {
   last_change_ = std::max(last_change_, index);
-  deleted_.forget(index);
+  forget_deleted(index);
 }
 
 void Table::add_deleted(DeletedKeys::Key key) {

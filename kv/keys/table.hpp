@@ -25,6 +25,22 @@ struct TableImage {
   }
 };
 
+/// What FLUSHDB removes from a table, and what SWAPDB exchanges.
+struct TableKeys {
+  Shards shards = {};
+  std::uint64_t size = 0;
+  std::uint64_t bytes = 0;
+  Deadlines due_keys = {};
+  Deadlines due_hashes = {};  ///< the first deadline of the fields of each
+
+  /// `place` has the old record of the key, which is returned. It is nullptr for a new key.
+  Shared<Record> exchange(KeyView key, Shared<Record>* place, Shared<Record> record);
+  Shared<Record> remove(KeyView key);  ///< the key exists
+};
+
+class Journal;
+class TableJournal;
+
 /// The keys of one database, with their values and deadlines.
 ///
 /// A record that was found stays valid until tidy(), also if its key is replaced or erased. But a
@@ -40,19 +56,21 @@ class Table {
   };
 
   /// Also finds a key whose deadline has passed, until it is erased. nullptr: there is no such key.
-  const Record* find(KeyView key) const { return shards_.find(key); }
-  const Shards& shards() const { return shards_; }
-  std::uint64_t size() const { return size_; }
-  std::uint64_t bytes() const { return bytes_; }  ///< an estimate of the memory in use
-  TableImage image() const { return {shards_, size_, deleted_, swapped_at_}; }
+  const Record* find(KeyView key) const { return keys_.shards.find(key); }
+  const Shards& shards() const { return keys_.shards; }
+  std::uint64_t size() const { return keys_.size; }
+  std::uint64_t bytes() const { return keys_.bytes; }  ///< an estimate of the memory in use
+  TableImage image() const { return {keys_.shards, keys_.size, deleted_, swapped_at_}; }
 
   // `index` is that of the entry. With UnixTime{} as its deadline the key does not expire. A
   // deadline that has passed is stored like any other.
   const Record& put(KeyView key, std::string_view text, LogIndex index, UnixTime deadline = {});
   const Record& put(KeyView key, Value value, LogIndex index, UnixTime deadline = {});
   void set_deadline(KeyView key, LogIndex index, UnixTime deadline);  ///< the key exists
-  /// The bytes of a string that exists, to be changed. Zeros extend it to `bytes_min`.
-  std::span<char> edit_text(KeyView key, LogIndex index, std::size_t bytes_min);
+  /// The bytes of a string that exists, to be changed. Zeros extend it to `bytes_min`. Only those
+  /// from `first_changed` to before `bytes_min` may change.
+  std::span<char> edit_text(KeyView key, LogIndex index, std::size_t bytes_min,
+                            std::size_t first_changed = 0);
   bool erase(KeyView key);
   void clear();  ///< quick: free_cleared and tidy free the memory later
   /// Exchanges the keys. For WATCH all keys count as changed, also absent ones.
@@ -81,12 +99,14 @@ class Table {
 
   /// Of keys and fields, or a past one while memory waits to be freed. UnixTime{}: there is none.
   UnixTime next_deadline() const;
-  std::uint64_t expiring() const { return due_keys_.size(); }  ///< keys that have a deadline
-  const Record& expiring_at(std::uint64_t rank) const;         ///< the earliest first
-  bool has_due(UnixTime time) const { return due_keys_.is_due(time) || due_hashes_.is_due(time); }
+  std::uint64_t expiring() const { return keys_.due_keys.size(); }  ///< keys that have a deadline
+  const Record& expiring_at(std::uint64_t rank) const;              ///< the earliest first
+  bool has_due(UnixTime time) const {
+    return keys_.due_keys.is_due(time) || keys_.due_hashes.is_due(time);
+  }
   /// The key with the earliest deadline, if that is at or before `time`; otherwise nullptr.
   const Record* due_key(UnixTime time) const {
-    return due_keys_.is_due(time) ? &expiring_at(0) : nullptr;
+    return keys_.due_keys.is_due(time) ? &expiring_at(0) : nullptr;
   }
   const Record* due_hash(UnixTime time) const;  ///< the same for the deadlines of fields
   /// Erases due keys, the earliest first, and at most `keys_max`. Returns how many.
@@ -103,25 +123,28 @@ class Table {
   bool is_unchanged(KeyView key, std::int64_t version, UnixTime now) const;
 
  private:
+  friend Journal;
+  friend TableJournal;
+
   Shared<Record>* place_of(KeyView key);
+  bool may_change_in_place(KeyView key, const Shared<Record>& record) const;
   /// `place` is nullptr for a new key.
-  Record& install(std::uint32_t hash, Shared<Record>* place, Shared<Record> record);
+  Record& install(KeyView key, Shared<Record>* place, Shared<Record> record);
+  void retire(KeyView key, Shared<Record> old);
+  void forget_deleted(LogIndex index);
   Record& stamp(Record& record, LogIndex index);
   void count_bytes(std::uint64_t before, std::uint64_t after);
   std::size_t free_replaced();
 
-  Shards shards_ = {};
-  std::uint64_t size_ = 0;
-  std::uint64_t bytes_ = 0;
+  TableKeys keys_ = {};
   std::uint64_t added_bytes_ = 0;  ///< since tidy
   std::uint64_t expired_ = 0;
   std::vector<Shared<Record>> replaced_ = {};
   LogIndex last_change_ = {};
   LogIndex swapped_at_ = {};
-  Deadlines due_keys_ = {};
-  Deadlines due_hashes_ = {};  ///< the first deadline of the fields of each
   DeletedKeys deleted_ = {};
   ClearedKeys cleared_ = {};
+  TableJournal* journal_ = nullptr;  ///< only in a draft
 };
 
 }  // namespace proa::kv
