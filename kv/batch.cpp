@@ -16,9 +16,11 @@ constexpr unsigned kJoinsNextBit = 0x20;
 constexpr unsigned kOfScriptBit = 0x40;
 constexpr unsigned kContextBits = 0x7F;
 static_assert(kDatabases == kDatabaseBits + 1);
-// These stand where a level would. No batch has such a level.
-constexpr std::uint8_t kUserMark = 0;
-constexpr std::uint8_t kDraftedMark = 1;
+constexpr std::uint8_t kOptionsMark = 0;  ///< stands where a level would
+constexpr unsigned kUserOption = 1;
+constexpr unsigned kCommandsOption = 2;
+constexpr unsigned kUsersVersionOption = 4;
+constexpr unsigned kAllOptions = 7;
 /// A decoded batch with more arguments does not keep its memory.
 constexpr std::size_t kKeptArgumentsMax = 4096;
 
@@ -43,9 +45,13 @@ Result<void> read_batch_head(ByteReader& from, Batch& batch) {
   if (version > kBatchVersion) return needs_newer("version " + std::to_string(version));
   if (version < kBatchVersion) return fail(Errc::corrupt, "the bytes are no batch of commands");
   std::uint64_t level = from.varint();
-  batch.user = level == kUserMark ? text_of(from.bytes()) : "";
-  batch.commands = level == kDraftedMark ? from.varint(kBatchBytesMax) : 0;
-  if (level <= kDraftedMark) level = from.varint();
+  const bool has_options = level == kOptionsMark;
+  const std::uint64_t options = has_options ? from.varint(kAllOptions) : 0;
+  batch.user = (options & kUserOption) != 0 ? text_of(from.bytes()) : "";
+  batch.commands = (options & kCommandsOption) != 0 ? from.varint(kBatchBytesMax) : 0;
+  batch.users_version.reset();
+  if ((options & kUsersVersionOption) != 0) batch.users_version = from.varint();
+  if (has_options) level = from.varint();
   if (level > kLevel) return needs_newer("level " + std::to_string(level));
   batch.origin = from.varint();
   for (std::uint64_t left = from.varint(kArgumentsMax); left > 0 && !from.failed(); --left) {
@@ -86,8 +92,8 @@ void Batch::release_if_large() {
 }
 
 bool Batch::has_user(ByteView bytes) {
-  return bytes.size() > 1 && bytes[0] == std::byte{kBatchVersion} &&
-         bytes[1] == std::byte{kUserMark};
+  return bytes.size() > 2 && bytes[0] == std::byte{kBatchVersion} &&
+         bytes[1] == std::byte{kOptionsMark} && (bytes[2] & std::byte{kUserOption}) != std::byte{};
 }
 
 std::size_t StepWriter::bytes_of(Args args) {
@@ -107,27 +113,34 @@ void StepWriter::add(Context context, Args args) {
   ++steps_;
 }
 
+struct BatchWriter::Head {
+  std::uint64_t origin = 0;
+  std::span<const WatchedKey> watched = {};
+  std::string_view user = {};
+  std::size_t commands = 0;  ///< 0: as many as steps
+  std::optional<std::uint64_t> users_version = {};
+};
+
 BatchWriter::BatchWriter(std::uint64_t origin, std::span<const WatchedKey> watched,
-                         std::string_view user) {
-  all_.writer_.u8(kBatchVersion);
-  if (!user.empty()) all_.writer_.u8(kUserMark).text(user);
-  end_head(origin, watched);
-}
+                         std::string_view user, std::optional<std::uint64_t> users_version)
+    : BatchWriter(Head{origin, watched, user, 0, users_version}) {}
 
 BatchWriter BatchWriter::drafted(const Batch& batch) {
-  BatchWriter result;
-  result.all_.clear();
-  result.all_.writer_.u8(kBatchVersion).u8(kDraftedMark).varint(batch.commands);
-  result.end_head(batch.origin, batch.watched);
-  return result;
+  return BatchWriter{Head{batch.origin, batch.watched, {}, batch.commands, batch.users_version}};
 }
 
-void BatchWriter::end_head(std::uint64_t origin, std::span<const WatchedKey> watched) {
-  all_.writer_.varint(kLevel).varint(origin).varint(watched.size());
-  for (const WatchedKey& one : watched)
-    all_.writer_.u8(one.database)
-        .varbytes(view_of(one.key))
-        .u64(static_cast<std::uint64_t>(one.version));
+BatchWriter::BatchWriter(const Head& head) {
+  ByteWriter& to = all_.writer_.u8(kBatchVersion);
+  const unsigned options = (head.user.empty() ? 0 : kUserOption) |
+                           (head.commands == 0 ? 0 : kCommandsOption) |
+                           (head.users_version ? kUsersVersionOption : 0);
+  if (options != 0) to.u8(kOptionsMark).varint(options);
+  if (!head.user.empty()) to.text(head.user);
+  if (head.commands != 0) to.varint(head.commands);
+  if (head.users_version) to.varint(*head.users_version);
+  to.varint(kLevel).varint(head.origin).varint(head.watched.size());
+  for (const WatchedKey& one : head.watched)
+    to.u8(one.database).varbytes(view_of(one.key)).u64(static_cast<std::uint64_t>(one.version));
 }
 
 void BatchWriter::add(const StepWriter& steps) {

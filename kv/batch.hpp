@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -19,8 +20,8 @@ namespace proa::kv {
 // removes expired keys and frees memory. Numbers are LEB128, and strings follow their lengths.
 //
 //     version   1 byte: 3. Entries of level 1 have 1 or 2, see kv/level1
-//     scripts   only in a batch that needs a draft: the byte 0, and Batch::user after its length
-//               in 4 bytes. Only in the result of a draft: the byte 1, and Batch::commands
+//     options   may be absent: the byte 0; a byte whose bits 0 to 2 tell which of these follow:
+//               Batch::user after its length in 4 bytes, Batch::commands, Batch::users_version
 //     level     that its commands need
 //     origin    see Batch::origin
 //     watched   their number; for each its database, its key, and its version in 8 bytes
@@ -56,6 +57,9 @@ struct Batch {
 
   std::uint64_t origin = 0;    ///< tells a client its own changes; 0 unless it needs that
   std::string_view user = {};  ///< whose rights hold in scripts; only a batch with kScript has one
+  /// The server has checked the rights with these users; under others no command runs. Nothing:
+  /// the batch is of no client. See users_version_of.
+  std::optional<std::uint64_t> users_version = {};
   std::vector<WatchedKey> watched = {};  ///< if one has changed, no command runs
   /// That the client has sent. The result of a draft may have other steps, and fewer replies.
   std::size_t commands = 0;
@@ -98,7 +102,7 @@ class BatchWriter {
  public:
   /// A batch that has a command with kScript needs a `user`, and no other batch has one.
   explicit BatchWriter(std::uint64_t origin = 0, std::span<const WatchedKey> watched = {},
-                       std::string_view user = {});
+                       std::string_view user = {}, std::optional<std::uint64_t> users_version = {});
   /// For the result of a draft. Its first bytes are no longer than those of `batch`.
   static BatchWriter drafted(const Batch& batch);
 
@@ -109,7 +113,8 @@ class BatchWriter {
   SharedBytes take() { return all_.writer_.take(); }
 
  private:
-  void end_head(std::uint64_t origin, std::span<const WatchedKey> watched);
+  struct Head;
+  explicit BatchWriter(const Head& head);
 
   StepWriter all_ = {};  ///< with the bytes before the steps
 };

@@ -55,20 +55,23 @@ std::uint32_t drafted_microseconds(Args args) {
 
 }  // namespace
 
-std::optional<Keyspace::Turn> BatchRunner::begin_entry(const Batch& batch, const Committed& entry) {
+std::expected<Keyspace::Turn, Replies::End> BatchRunner::begin_entry(const Batch& batch,
+                                                                     const Committed& entry) {
   if (!databases_.log_time) databases_.to_change(0).remember_deletions(previous(entry.index));
   const UnixTime now = databases_.time_at(unix_time(entry.appended_at));
   databases_.log_time = now;
   databases_.has_batches = true;
   clean_up(entry.index, batch.commands);
-  if (has_watched_changes(batch, now).value_or(true)) return std::nullopt;
+  if (has_other_users(batch)) return std::unexpected{Replies::End::users_changed};
+  if (has_watched_changes(batch, now).value_or(true))
+    return std::unexpected{Replies::End::watched_changed};
   return Keyspace::Turn{.index = entry.index, .now = now, .origin = batch.origin};
 }
 
 void BatchRunner::apply(const Batch& batch, const Committed& entry, Replies* replies) {
-  const std::optional<Keyspace::Turn> turn = begin_entry(batch, entry);
+  const auto turn = begin_entry(batch, entry);
   if (!turn) {
-    if (replies != nullptr) replies->end = Replies::End::watched_changed;
+    if (replies != nullptr) replies->end = turn.error();
     return;
   }
   if (replies != nullptr) begin_replies(batch, *replies);
@@ -88,6 +91,7 @@ void BatchRunner::apply(const Batch& batch, const Committed& entry, Replies* rep
 
 std::optional<Replies> BatchRunner::answer(const Batch& batch, UnixTime now,
                                            std::size_t reply_bytes) {
+  if (has_other_users(batch)) return Replies{.end = Replies::End::users_changed};
   now = databases_.time_at(now);
   const std::optional<bool> has_changes = has_watched_changes(batch, now);
   if (!has_changes) return std::nullopt;
@@ -143,6 +147,11 @@ void BatchRunner::clean_up(LogIndex index, std::size_t commands) {
     }
     ++database;
   }
+}
+
+bool BatchRunner::has_other_users(const Batch& batch) const {
+  return batch.users_version &&
+         *batch.users_version != users_version_of(*databases_.definitions.of(Defined::user));
 }
 
 std::optional<bool> BatchRunner::has_watched_changes(const Batch& batch, UnixTime now) {

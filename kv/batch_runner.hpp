@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <set>
 #include <span>
@@ -37,8 +38,9 @@ class BatchRunner {
   /// `batch` is the command of `entry`. `replies` is nullptr if none are wanted.
   void apply(const Batch& batch, const Committed& entry, Replies* replies);
   /// What `apply` does before the first command: it moves the time of the log, and removes some
-  /// expired keys. Nothing: a watched key has changed.
-  std::optional<Keyspace::Turn> begin_entry(const Batch& batch, const Committed& entry);
+  /// expired keys. The error tells why no command runs.
+  std::expected<Keyspace::Turn, Replies::End> begin_entry(const Batch& batch,
+                                                          const Committed& entry);
   /// See Store::Reader::answer.
   std::optional<Replies> answer(const Batch& batch, UnixTime now, std::size_t reply_bytes);
   void touch(const Batch& batch, UnixTime now);
@@ -70,6 +72,7 @@ class BatchRunner {
   };
 
   void clean_up(LogIndex index, std::size_t commands);
+  bool has_other_users(const Batch& batch) const;
   /// Nothing: that depends on a later time than the log has.
   std::optional<bool> has_watched_changes(const Batch& batch, UnixTime now);
   void begin_replies(const Batch& batch, Replies& replies);

@@ -23,8 +23,8 @@ CommandRunner::Outcome CommandRunner::run(const Command& command, Args args, Key
     reply.error("ERR the key is longer than " + std::to_string(kKeyBytesMax) + " bytes");
   } else if (command.has(kWrite) && !command.has(kInternal) && databases_.is_following()) {
     reply.error(
-        "READONLY You can't write against a read only replica. The cluster follows another server "
-        "until `proa import --finish`");
+        "READONLY the cluster follows another server or loads a file, and takes no writes until "
+        "`proa import --finish` or the end of that file");
   } else {
     command.run(call);
   }

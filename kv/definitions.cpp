@@ -1,6 +1,13 @@
 #include "kv/definitions.hpp"
 
+#include "kv/integer.hpp"
+
 namespace proa::kv {
+
+std::uint64_t users_version_of(const Hash& users) {
+  const auto field = users.empty() ? std::nullopt : users.find(kUsersVersionName, {});
+  return field ? static_cast<std::uint64_t>(parse_integer(field->value).value_or(0)) : 0;
+}
 
 Definitions::All Definitions::none() {
   All all;

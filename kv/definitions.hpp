@@ -27,6 +27,11 @@ inline constexpr std::size_t kDefinedKinds = 6;
 /// expires, and commands with kWrite but without kInternal are refused.
 inline constexpr std::string_view kFollowing = "following";
 
+/// The text of Defined::user with this name, which no user can have, counts the changes of the
+/// users.
+inline constexpr std::string_view kUsersVersionName = " version";
+std::uint64_t users_version_of(const Hash& users);  ///< 0 without that text
+
 /// Replicated texts that belong to no database, by their names. A copy takes constant time.
 /// Threads: one at a time for each copy.
 class Definitions {

@@ -51,8 +51,11 @@ struct Events {
   std::vector<Change> changes = {};
   bool replaces_keys = false;  ///< any key may have changed: FLUSHDB, FLUSHALL, SWAPDB
   bool has_gap = false;        ///< a snapshot has replaced the state, so events are missing
+  bool changes_users = false;  ///< see Store::users
 
-  bool empty() const { return messages.empty() && changes.empty() && !replaces_keys && !has_gap; }
+  bool empty() const {
+    return messages.empty() && changes.empty() && !replaces_keys && !has_gap && !changes_users;
+  }
 };
 
 }  // namespace proa::kv

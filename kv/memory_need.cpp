@@ -54,6 +54,7 @@ class NeedCounter {
   void extend(const Batch::Step& step, MemoryNeed& need) {
     const std::vector<Name> keys = keys_of(step);
     const std::uint64_t end = step.command->extends_to(batch_.args_of(step));
+    if (step.command->keys.first == 0) need.bytes += std::min<std::uint64_t>(end, kStringBytesMax);
     if (keys.empty() || end > kStringBytesMax) return;
     const auto [known, is_new] = lengths_.try_emplace(keys.front(), 0);
     if (is_new && !has_moved_all_) known->second = stored(keys.front());
@@ -97,7 +98,7 @@ class NeedCounter {
 }  // namespace
 
 MemoryNeed memory_need(const Batch& batch, const Store& store, std::uint64_t open_value_bytes) {
-  MemoryNeed need;
+  MemoryNeed need{.has_script = !batch.user.empty()};
   for (const Batch::Step& step : batch.steps) {
     const Command& command = *step.command;
     if (!command.has(kDenyOom)) continue;

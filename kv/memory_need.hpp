@@ -17,6 +17,7 @@ struct MemoryNeed {
   std::uint64_t value_bytes = 0;  ///< of the largest value that it may make
   bool stores = false;            ///< one of its commands may add data
   bool depends_on_store = false;  ///< a short command of it may add much
+  bool has_script = false;        ///< the store limits what it adds; see ScriptMemory
 };
 
 /// `open_value_bytes`: of the largest value that earlier batches, which the store has not applied

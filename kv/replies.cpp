@@ -165,7 +165,7 @@ Result<Replies> decode_replies(const SharedBytes& bytes) {
   ByteReader from{bytes};
   const std::uint8_t first = from.u8();
   const std::uint8_t end = from.u8();
-  if (first != kEncodedReplies || end > std::to_underlying(Replies::End::needs_log))
+  if (first != kEncodedReplies || end > std::to_underlying(Replies::End::users_changed))
     return fail(Errc::corrupt, "the replies of another server begin with unknown bytes");
   Replies replies{.bytes = {.text = std::string{text_of(from.varbytes(SIZE_MAX))}},
                   .end = static_cast<Replies::End>(end)};

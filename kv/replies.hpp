@@ -101,7 +101,8 @@ struct Replies {
     watched_changed,  ///< no command has run
     out_of_memory,    ///< no command has run: the leader has refused the batch
     waits,            ///< the last command blocks; its reply is that for a timeout
-    needs_log         ///< the next command would change data, so the batch must be an entry
+    needs_log,        ///< the next command would change data, so the batch must be an entry
+    users_changed     ///< no command has run; see Batch::users_version
   };
   struct One {
     std::size_t end = 0;             ///< in `bytes.text`; no inserted bytes lie at an end

@@ -207,8 +207,11 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
   Events events;
   std::optional<Error> failure = state_.with([&](const auto& state) {
     state->events.set_interest(interest_.copy());
+    const Hash* const users = state->databases.definitions.of(Defined::user).get();
     state->apply(batch, responses);
     events = state->events.take();
+    // `published_` still owns the old object, so no new one has its address.
+    events.changes_users = users != state->databases.definitions.of(Defined::user).get();
     publish(*state);
     return state->failure;
   });

@@ -95,7 +95,8 @@ struct Command {
   std::string_view syntax = {};
   std::string_view summary = {};
   std::string_view tips = {};  ///< for clients of a cluster
-  /// The length to which it may extend the string of its first key. Must accept all arguments.
+  /// The length to which it may extend the string of its first key. Without keys: the memory that
+  /// it adds beyond its arguments. Must accept all arguments.
   std::uint64_t (*extends_to)(Args args) = nullptr;
   void (*run)(Call& call) = nullptr;  ///< nullptr: it only has subcommands, or the server runs it
 

@@ -110,7 +110,9 @@ class StreamOptionParser {
     if (!has_sequence) text.remove_suffix(2);
     const std::optional<StreamId> id = parse_stream_id(call_, text);
     if (!id) return false;
-    if (parsed_.message) return refuse(", IDMP/IDMPAUTO can be used only with auto-generated IDs");
+    // A primary sends its replicas the id that it has chosen.
+    if (parsed_.message && !call_.keys.is_following())
+      return refuse(", IDMP/IDMPAUTO can be used only with auto-generated IDs");
     parsed_.milliseconds = id->milliseconds;
     if (has_sequence) parsed_.sequence = id->sequence;
     return true;
@@ -120,7 +122,8 @@ class StreamOptionParser {
     if (limit_.value_or(0) != 0 && !parsed_.trim) {
       return refuse(", LIMIT cannot be used without specifying a trimming strategy");
     }
-    if (limit_ && !is_approximate_) {
+    // A primary turns `~` into `=` for its replicas, and leaves LIMIT.
+    if (limit_ && !is_approximate_ && !call_.keys.is_following()) {
       return refuse(", LIMIT cannot be used without the special ~ option");
     }
     if (!parsed_.trim) return true;

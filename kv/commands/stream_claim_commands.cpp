@@ -124,7 +124,10 @@ bool parse_xclaim_value(const Call& call, std::size_t at, StreamClaim& claim) {
     const std::optional<std::int64_t> time = read(is_idle ? "IDLE" : "TIME");
     if (!time) return false;
     claim.delivered = {now};
-    if (0 <= *time && *time <= now) claim.delivered = {is_idle ? now - *time : *time};
+    // While the time of the log stands still, that of the primary is later.
+    const bool may_be_later = !is_idle && call.keys.is_following();
+    if (0 <= *time && *time <= (may_be_later ? kClockMax.milliseconds : now))
+      claim.delivered = {is_idle ? now - *time : *time};
     return true;
   }
   if (has_value && call.is(at, "retrycount")) {

@@ -51,8 +51,9 @@ std::uint64_t trim_and_tell(Call& call, Stream& stream, const StreamTrim& trim) 
 
 void add_stream_entry(Call& call, Stream& stream, const StreamAddition& addition) {
   const UnixTime now = call.keys.now();
-  if (const auto known =
-          addition.message ? stream.producers.find(*addition.message, now) : std::nullopt) {
+  if (const auto known = addition.message && !addition.milliseconds
+                             ? stream.producers.find(*addition.message, now)
+                             : std::nullopt) {
     stream.producers.count_duplicate();
     return write_stream_id(call.reply, *known);
   }

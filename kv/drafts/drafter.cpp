@@ -63,7 +63,7 @@ bool Drafter::has_done_enough(std::size_t open_bytes) {
 
 SharedBytes Drafter::draft_batch(const Committed& entry, Journal& journal) {
   BatchWriter result = BatchWriter::drafted(batch_);
-  const std::optional<Keyspace::Turn> turn = runner_.begin_entry(batch_, entry);
+  const auto turn = runner_.begin_entry(batch_, entry);
   for (std::span<const Batch::Step> rest = batch_.steps; turn && !rest.empty();) {
     const std::span<const Batch::Step> steps = first_transaction(rest);
     const std::size_t bytes = bytes_of(steps);

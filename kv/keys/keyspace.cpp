@@ -83,6 +83,13 @@ const Record* Keyspace::live(KeyView key) {
   return record != nullptr && is_live(*record) ? record : nullptr;
 }
 
+void Keyspace::prefetch(std::span<const std::string_view> keys) {
+  for (const std::string_view key : keys) {
+    if (prefetcher_.takes_keys_of(table())) prefetcher_.add(table(), key);
+  }
+  prefetcher_.run();
+}
+
 const Record* Keyspace::peek(std::string_view key) {
   const Record* const record = live(KeyView{key});
   if (turn_.counts_hits) ++(record == nullptr ? counts_.misses : counts_.hits);
@@ -409,6 +416,8 @@ const Definitions& Keyspace::definitions() const { return databases_.definitions
 Definitions* Keyspace::definitions_to_change() {
   return may_change() ? &databases_.definitions : nullptr;
 }
+
+bool Keyspace::is_following() const { return databases_.is_following(); }
 
 void Keyspace::publish(std::string_view channel, std::string_view text, bool is_sharded) {
   if (may_change()) events_.publish(channel, text, is_sharded);

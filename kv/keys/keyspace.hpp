@@ -10,6 +10,7 @@
 #include "kv/data/value.hpp"
 #include "kv/definitions.hpp"
 #include "kv/events.hpp"
+#include "kv/keys/prefetcher.hpp"
 #include "kv/keys/record.hpp"
 #include "kv/keys/table.hpp"
 #include "kv/settings.hpp"
@@ -38,6 +39,7 @@ class Keyspace {
   /// For a command that runs others: ends one of them, so that the next may begin.
   void end_inner_command(ReplyWriter& next_reply);
 
+  void prefetch(std::span<const std::string_view> keys);  ///< makes their next lookups faster
   /// nullptr: there is no such key. It counts as a use of the key; `peek` does not.
   const Record* find(std::string_view key);
   const Record* peek(std::string_view key);
@@ -88,6 +90,7 @@ class Keyspace {
   void set_settings(Settings settings);
   const Definitions& definitions() const;
   Definitions* definitions_to_change();  ///< nullptr in a read
+  bool is_following() const;             ///< see kFollowing
   void publish(std::string_view channel, std::string_view text, bool is_sharded);
   // For OBJECT. They differ between the servers, so only replies may depend on them.
   std::int64_t idle_seconds(const Record& record) const {
@@ -161,6 +164,7 @@ class Keyspace {
   bool may_have_changed_ = false;
   std::vector<Open> opens_ = {};
   Counts counts_ = {};
+  Prefetcher prefetcher_ = {};
   Random usage_random_{0};
 };
 
