@@ -152,8 +152,9 @@ void Consensus::reload(Instant now, const ReloadableConfig& config) {
   }
 }
 
-void Consensus::on(Instant now, const DeadlineReached&) {
+void Consensus::on(Instant now, const DeadlineReached& reached) {
   if (Leader* leader = leading()) {
+    if (reached.fsm_has_other_work) leader->apply_lag.reset();
     check_peer_timers(now, *leader);
     check_transfer(now, *leader);
     compare_digests(*leader);

@@ -76,7 +76,11 @@ struct AppendEntriesInfo {
 };
 
 /// Consensus::deadline() has passed. May also come too early: the deadline is checked.
-struct DeadlineReached {};
+struct DeadlineReached {
+  /// A draft or a query has the state machine, within its time. Entries wait for it without a
+  /// stall.
+  bool fsm_has_other_work = false;
+};
 
 /// `count` proposals with consecutive ids, all commands or all barriers.
 struct Proposed {

@@ -132,11 +132,7 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
               .clock = *clock_,
               .turn = *this},
              parts_.transport),
-      deadline_(parts_.runtime,
-                [this] {
-                  state_metrics_.on_deadline();
-                  step(core::DeadlineReached{});
-                }),
+      deadline_(parts_.runtime, [this] { on_deadline(); }),
       leave_by_(parts_.runtime, [this] { on_leave_by(); }) {
   applier_.restored(std::max(parts_.applied, view_.snapshot.index));
   callers_.applied_up_to(applier_.applied());
@@ -152,6 +148,7 @@ std::unique_ptr<Driver::Forwarders> Driver::new_forwarders() {
                  .bytes_max = parts_.config.inbox_bytes_max,
                  .apply_entries_max = parts_.config.apply_entries_max,
                  .leader_wait = parts_.config.leader_wait,
+                 .draft_timeout = parts_.config.draft_timeout,
                  .leader_responds = parts_.config.responses != nullptr},
                 {.core = core_, .callers = callers_, .turn = *this, .leader = leader}},
       .calls{parts_.runtime,

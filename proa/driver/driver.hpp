@@ -9,6 +9,7 @@
 #include "proa/driver/callers/inbox.hpp"
 #include "proa/driver/callers/pending_callers.hpp"
 #include "proa/driver/callers/queries.hpp"
+#include "proa/driver/callers/query_watch.hpp"
 #include "proa/driver/forward/call_forwarder.hpp"
 #include "proa/driver/forward/command_forwarder.hpp"
 #include "proa/driver/forward/follower_order.hpp"
@@ -152,6 +153,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void read_log_time();
   void follow_view(Instant now);
   void start_restores(const core::Effects& effects);
+  void on_deadline();
   void drop_unwanted(Instant now);
 
   // driver_calls.cpp
@@ -218,6 +220,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   DataWatch data_watch_{
       {parts_.runtime, parts_.logs, parts_.stable, parts_.config.logger}, *lanes_.reader, *this};
   Queries queries_;
+  QueryWatch query_watch_;
   PendingCallers callers_;
   FollowerOrder follower_order_;
   std::unique_ptr<Forwarders> forwarders_;  ///< nullptr: callers must ask the leader themselves

@@ -15,6 +15,7 @@ void Driver::take_calls() {
 }
 
 void Driver::start_queries() {
+  if (queries_.running() == 0) query_watch_.before_batch(applier_.calls_begun());
   Queries::All outdated = queries_.start_next(applier_.applied(), applier_.in_doubt_up_to());
   if (outdated.empty()) return;
   at_turn_end(
@@ -54,6 +55,7 @@ void Driver::take(Call& call) {
           static_cast<ReloadableConfig&>(parts_.config) = taken.config;
           core_.reload(parts_.runtime->now(), taken.config);
           writer_.reload(taken.config);
+          if (forwarders_) forwarders_->commands.reload(taken.config);
           snapshot_taker_.reload(taken.config);
         } else if constexpr (std::is_same_v<C, SnapshotCall>) {
           snapshot_taker_.take(std::move(taken.promise));

@@ -44,6 +44,16 @@ void Driver::start_restores(const core::Effects& effects) {
   }
 }
 
+void Driver::on_deadline() {
+  state_metrics_.on_deadline();
+  const Instant now = parts_.runtime->now();
+  const std::optional<Duration> query_time =
+      queries_.running() > 0 ? query_watch_.has_run_for(now, applier_.calls_ended()) : std::nullopt;
+  const bool query_runs = query_time && *query_time < parts_.config.query_timeout;
+  if (query_runs) drafter_.on_query_runs(now);
+  step(core::DeadlineReached{.fsm_has_other_work = query_runs || drafter_.runs()});
+}
+
 void Driver::drop_unwanted(Instant now) {
   std::vector<WithdrawCall> withdrawals = callers_.take_withdrawals();
   if (withdrawals.empty() && now < drop_at_) return;

@@ -57,6 +57,8 @@ Result<void> check_added_fields(const Config& config) {
   PROA_TRY(check(DurationBound{"leader_wait", config.leader_wait, 1ms}));
   PROA_TRY(check(DurationBound{"shutdown_snapshot_wait", config.shutdown_snapshot_wait, 0ms}));
   PROA_TRY(check(DurationBound{"digest_interval", config.digest_interval, 5ms}));
+  PROA_TRY(check(DurationBound{"draft_timeout", config.draft_timeout, 5ms}));
+  PROA_TRY(check(DurationBound{"query_timeout", config.query_timeout, 0ms}));
   if (constexpr std::size_t kMost = 1024; config.published.size() > kMost) {
     return invalid("published has " + std::to_string(config.published.size()) +
                    " bytes, must have at most " + std::to_string(kMost));

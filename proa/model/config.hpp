@@ -39,6 +39,12 @@ struct ReloadableConfig {
   /// snapshot_interval. At most this threshold stays in the log behind it. 0: one sixteenth of the
   /// disk, 1 GiB if its size is unknown.
   std::uint64_t snapshot_threshold_bytes = 0;
+  /// At least 5 ms. A leader whose Fsm::draft takes longer fails the marked commands that it holds
+  /// with Errc::busy, and hands over. Keep leader_wait above it.
+  Duration draft_timeout = std::chrono::seconds{5};
+  /// For so long a query of Raft::read may keep a leader's state machine from its other work,
+  /// before election_timeout or draft_timeout begins; may be 0.
+  Duration query_timeout = {};
   friend bool operator==(const ReloadableConfig&, const ReloadableConfig&) = default;
 };
 
@@ -112,9 +118,9 @@ struct Config : ReloadableConfig {
   bool forward_to_leader = false;
   /// How long requests of a follower look for a leader that takes them, with forward_to_leader. The
   /// leader has the rest of this time for its answer, and at least 1 s; an hour for a change of the
-  /// members; with `responses` 10 s for a command and 1 s for each MB under way. A follower that
-  /// then hears no leader for this time ends the calls whose entries it lacks. While it hears one,
-  /// they wait until it has caught up.
+  /// members; with `responses` 10 s or twice draft_timeout for a command, whichever is longer, and
+  /// 1 s for each MB under way. A follower that then hears no leader for this time ends the calls
+  /// whose entries it lacks. While it hears one, they wait until it has caught up.
   Duration leader_wait = std::chrono::seconds{10};
   /// With it and forward_to_leader, a command of a follower completes as soon as the leader has
   /// applied it, with the leader's response, however far behind this server is. Set it on every

@@ -59,7 +59,7 @@ TEST_P(DraftsInACluster, ASlowDraftKeepsItsLeader) {
   found_drafting();
   const std::size_t leader = wait_for_leader();
   run_for(std::chrono::milliseconds{100});
-  block_fsm(leader, std::chrono::seconds{9});
+  block_fsm(leader, std::chrono::seconds{4});
   ASSERT_TRUE(await(send(leader, "?")));
   EXPECT_EQ(text(leader), std::to_string(leader));
 }
@@ -73,7 +73,7 @@ TEST_P(DraftsInACluster, ALeaderWhoseDraftHangsFailsTheMarkedCommandAndHandsOver
   const auto marked = watch(send(caller, "?"));
   const auto other = watch(send(caller, "b"));
   ASSERT_TRUE(run_until([&] { return marked->has_value() && other->has_value(); },
-                        std::chrono::seconds{12}));
+                        std::chrono::seconds{7}));
   ASSERT_FALSE(**marked);
   EXPECT_EQ((*marked)->error().code, Errc::busy);
   EXPECT_EQ((*marked)->error().outcome, Outcome::not_executed);
@@ -81,11 +81,46 @@ TEST_P(DraftsInACluster, ALeaderWhoseDraftHangsFailsTheMarkedCommandAndHandsOver
   EXPECT_EQ(text(caller), "b");
 }
 
+TEST_P(DraftsInACluster, ASlowQueryKeepsItsLeaderForTheQueryTimeout) {
+  found_drafting();
+  const std::size_t leader = wait_for_leader();
+  ReloadableConfig config = raft(leader).reloadable_config();
+  config.query_timeout = std::chrono::seconds{8};
+  ASSERT_TRUE(raft(leader).reload(config));
+  const auto send_behind_query = [&](Duration time, std::string_view command) {
+    run_for(std::chrono::milliseconds{100});
+    watch(raft(leader).read(ReadLevel::stale,
+                            [this, leader, time] { cluster->runtime(leader)->spend(time); }));
+    run_for(std::chrono::milliseconds{10});
+    return await(send(leader, command));
+  };
+  EXPECT_TRUE(send_behind_query(std::chrono::seconds{7}, "a"));
+  EXPECT_TRUE(send_behind_query(std::chrono::seconds{7}, "?"));
+  EXPECT_EQ(wait_for_leader(), leader);
+  EXPECT_FALSE(send_behind_query(std::chrono::seconds{12}, "c"));
+  EXPECT_NE(wait_for_leader(), leader);
+}
+
+TEST_P(DraftsInACluster, AQueryBehindAHungApplyDelaysNoHandOver) {
+  found_drafting();
+  const std::size_t leader = wait_for_leader();
+  ReloadableConfig config = raft(leader).reloadable_config();
+  config.query_timeout = std::chrono::minutes{1};
+  ASSERT_TRUE(raft(leader).reload(config));
+  run_for(std::chrono::milliseconds{100});
+  block_fsm(leader, std::chrono::seconds{30});
+  watch(send(leader, "a"));
+  run_for(std::chrono::milliseconds{100});
+  watch(raft(leader).read(ReadLevel::stale, [] {}));
+  run_for(std::chrono::seconds{3});
+  EXPECT_NE(cluster->leader(), leader);
+}
+
 TEST_P(DraftsInACluster, TheOnlyServerGoesOnWhenAHungDraftReturns) {
   found_drafting(1);
   wait_for_leader();
   run_for(std::chrono::milliseconds{100});
-  block_fsm(0, std::chrono::seconds{15});
+  block_fsm(0, std::chrono::seconds{8});
   EXPECT_EQ(await(send(0, "?")).error().code, Errc::busy);
   ASSERT_TRUE(await(send(0, "?")));
   EXPECT_EQ(text(0), "0");

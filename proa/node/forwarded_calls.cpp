@@ -1,5 +1,6 @@
 #include "proa/node/detail/forwarded_calls.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -50,8 +51,10 @@ void LeaderCalls::apply(const driver::ForwardedCommand& command, Fn<void(Result<
   SharedBytes body = writer.take();
   const std::size_t bytes = body.size();
   applies_->bytes += bytes;
-  peer_.call(kCallApply, std::move(body),
-             kApplyLimit + multiplied(kCallTimePerByte, applies_->bytes),
+  // The command may wait for one draft before its own.
+  const Duration limit =
+      std::clamp(multiplied(command.draft_timeout, 2), kApplyLimit, kChangeLimit);
+  peer_.call(kCallApply, std::move(body), limit + multiplied(kCallTimePerByte, applies_->bytes),
              [applies = applies_, bytes,
               done = std::move(done)](const Result<SharedBytes>& answer) mutable {
                applies->bytes -= bytes;

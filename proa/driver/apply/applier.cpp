@@ -88,6 +88,7 @@ Fn<void()> Applier::begin_task(FsmTask begun) {
       lifetime_.guard([this, task, took] {
         work_time_ += *took;
         task->done(*took);
+        ++calls_ended_;
         busy_ = false;
         around_.turn.request_turn();
       }));
@@ -174,6 +175,7 @@ void Applier::start(EntryView entries) {
 
 void Applier::finished(Job& job) {
   busy_ = false;
+  ++calls_ended_;
   if (!job.result) return around_.turn.stop_after(std::move(job.result).error());
   work_time_ += job.took;
   parts_->metrics->add_time(metric::kFsmApplyBatch, job.took);

@@ -66,6 +66,9 @@ class Applier {
   bool is_idle() const { return !busy_ && !paused_ && fsm_tasks_.empty(); }
   /// Runs the task at once as a short one. Needs is_idle().
   void start_short(FsmTask task);
+  /// Count the calls of Fsm::apply and the tasks.
+  std::uint64_t calls_begun() const { return calls_ended_ + (busy_ ? 1 : 0); }
+  std::uint64_t calls_ended() const { return calls_ended_; }
   std::size_t fsm_tasks() const { return fsm_tasks_.size(); }
   std::size_t parts_read_ahead() const { return read_ahead_.parts(); }
   /// The time that the state machine has worked since the last call of this.
@@ -115,6 +118,7 @@ class Applier {
   std::deque<FsmTask> fsm_tasks_;
   std::shared_ptr<Guarded<WorkProgress>> restoring_;  ///< nullptr: no restore
   Duration work_time_ = {};
+  std::uint64_t calls_ended_ = 0;
   bool busy_ = false;
   bool paused_ = false;
   Lifetime lifetime_;

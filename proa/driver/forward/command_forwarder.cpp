@@ -142,7 +142,8 @@ void CommandForwarder::send_command(CommandQueue::Command command, Instant now) 
                                  .number = number,
                                  .kind = proposal.kind,
                                  .data = proposal.data,
-                                 .extensions = proposal.extensions};
+                                 .extensions = proposal.extensions,
+                                 .draft_timeout = parts_.draft_timeout};
   const Duration limit = std::max(proposal.deadline - now, kAnswerWaitMin);
   const bool wants_response = std::holds_alternative<Promise<Applied>>(proposal.waiter);
   Sent sent{.command = std::move(command), .after = end_of_leader_, .leader = shared_leader_};

@@ -12,6 +12,7 @@
 #include "proa/driver/turn/deadline_timer.hpp"
 #include "proa/driver/turn/lane_task.hpp"
 #include "proa/driver/turn/turn.hpp"
+#include "proa/model/config.hpp"
 
 namespace proa::driver {
 
@@ -21,6 +22,7 @@ struct CommandForwarderParts {
   std::size_t bytes_max = 0;          ///< Config::inbox_bytes_max
   std::size_t apply_entries_max = 0;  ///< Config::apply_entries_max
   Duration leader_wait = {};          ///< Config::leader_wait
+  Duration draft_timeout = {};        ///< Config::draft_timeout
   bool leader_responds = false;       ///< Config::responses is set
 };
 
@@ -58,6 +60,7 @@ class CommandForwarder {
   void fail_waiting(const Error& why);  ///< the commands that are not sent to a leader
   /// Fails those that are not sent to a leader. The others are not sent again.
   void drop(const Unwanted& is_unwanted);
+  void reload(const ReloadableConfig& config) { parts_.draft_timeout = config.draft_timeout; }
   void stop();
 
   const std::optional<Server>& leader() const { return leader_; }  ///< another server

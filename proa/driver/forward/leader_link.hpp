@@ -20,6 +20,7 @@ struct ForwardedCommand {
   EntryKind kind = EntryKind::command;
   SharedBytes data = {};
   SharedBytes extensions = {};
+  Duration draft_timeout = {};  ///< of the follower, for its own time limit; it is not sent
 };
 
 /// Sends requests of this server to the leader and repeats none of them. Each `done` runs once,

@@ -159,22 +159,20 @@ void Drafter::step_deferred(Instant now) {
     around_.core.step(now, input);
 }
 
-Duration Drafter::time_max() const {
-  return std::max(kHangMin, multiplied(around_.config.election_timeout, kHangTimeouts));
-}
-
 /// A leader has a turn at least with each check of its lease. The entries before the round may need
 /// a deferred change for their commit.
 void Drafter::check_times(Instant now) {
-  if (runs_since_ && now - *runs_since_ >= time_max()) on_hang(now);
-  if (!deferred_.empty() && (!holds() || now - deferred_since_ >= time_max())) step_deferred(now);
+  const Duration limit = around_.config.draft_timeout;
+  if (runs_since_ && now - *runs_since_ >= limit) on_hang(now);
+  if (!deferred_.empty() && (!holds() || now - deferred_since_ >= limit)) step_deferred(now);
 }
 
 /// The marked commands fail, or they would stop the next leader too.
 void Drafter::on_hang(Instant now) {
   runs_since_ = now;  // for the next attempt, if this one fails
   const Error why = busy_error("Fsm::draft has not returned on the leader within " +
-                               to_string(time_max()) + ", for this command or one beside it");
+                               to_string(around_.config.draft_timeout) +
+                               " (Config::draft_timeout), for this command or one beside it");
   for (Proposal& proposal : take_if([](const Held& held) { return held.is_marked; }))
     fail(std::move(proposal), why);
   around_.core.step(now, core::DraftHangs{});

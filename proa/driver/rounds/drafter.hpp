@@ -28,10 +28,6 @@ struct DrafterParts {
 /// Threads: the loop.
 class Drafter {
  public:
-  /// A draft hangs after so many election timeouts, but not before kHangMin.
-  static constexpr int kHangTimeouts = 10;
-  static constexpr Duration kHangMin = std::chrono::seconds{10};
-
   /// All of these must outlive the drafter.
   struct Surroundings {
     const Config& config;
@@ -54,6 +50,11 @@ class Drafter {
   /// The state machine has applied the whole log, and does nothing else.
   bool may_start() const;
   void start();
+  bool runs() const { return runs_since_.has_value(); }
+  /// A query still has the lane, so a draft that was started has not begun.
+  void on_query_runs(Instant now) {
+    if (runs()) runs_since_ = now;
+  }
   /// If a draft has ended and the log still ends before it, moves its round to `round` and returns
   /// its time. The core must get the round before any other input.
   std::optional<WallTime> take_drafted(std::vector<Proposal>& round);
@@ -83,7 +84,6 @@ class Drafter {
   void drop_given_up();
   void on_hang(Instant now);
   void fail(Proposal proposal, Error why);
-  Duration time_max() const;
 
   DrafterParts parts_;
   Surroundings around_;

@@ -65,7 +65,11 @@ void SimLane::begin() {
   running_ = false;
   if (runtime_.killed_) return runtime_.drop_all();
   ++runtime_.counters_[static_cast<std::size_t>(lane_)].lane_tasks;
-  end_ = runtime_.scheduler_.after(runtime_.task_duration(lane_),
+  end_later();
+}
+
+void SimLane::end_later() {
+  end_ = runtime_.scheduler_.after(runtime_.ahead_ + runtime_.task_duration(lane_),
                                    runtime_.tag(8 + static_cast<std::uint32_t>(lane_)),
                                    [this] { end(); });
 }
@@ -108,6 +112,7 @@ void SimLane::post_short(Fn<void()> task) {
   runtime_.inline_running_ = nullptr;
   running_ = false;
   ++runtime_.counters_[static_cast<std::size_t>(lane_)].inline_tasks;
+  if (std::exchange(runtime_.lane_running_, nullptr) != nullptr) return end_later();  // see spend
   runtime_.ahead_ += runtime_.task_duration(lane_);
 }
 

@@ -25,6 +25,7 @@ class SimLane final : public LaneExecutor {
   void begin_later(Instant earliest);
   void begin_anew();
   void begin();
+  void end_later();
   void end();
   void deliver_posted();
   void drop_all();

@@ -212,10 +212,15 @@ Duration SimRuntime::draw(const char* kind, Duration max) {
   return random_.up_to(max);
 }
 
+void SimRuntime::spend(Duration time) {
+  if (inline_running_ != nullptr) lane_running_ = inline_running_;
+  if (lane_running_ != nullptr) spent_ += time;
+}
+
 Duration SimRuntime::task_duration(Lane lane) {
   Duration duration = draw("task", options_.task_max[static_cast<std::size_t>(lane)]);
   if (disk_cost_) duration += disk_cost_();
-  return duration;
+  return duration + std::exchange(spent_, {});
 }
 
 void SimRuntime::forget(SimLane* lane) {

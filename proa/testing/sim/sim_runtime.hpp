@@ -78,6 +78,9 @@ class SimRuntime final : public Runtime, public std::enable_shared_from_this<Sim
   bool is_blocked(Lane lane) const {
     return simulated_now() < blocked_until_[static_cast<std::size_t>(lane)];
   }
+  /// The running task of a lane takes so much longer. The loop goes on meanwhile, also if the task
+  /// began as a short one. Does nothing outside of such a task.
+  void spend(Duration time);
   /// Tasks of this lane take up to this long, without disk operations.
   void set_task_max(Lane lane, Duration most) {
     options_.task_max[static_cast<std::size_t>(lane)] = most;
@@ -160,6 +163,7 @@ class SimRuntime final : public Runtime, public std::enable_shared_from_this<Sim
   Instant busy_until_ = {};        ///< of the loop, including its inline tasks
   Instant paused_until_ = {};
   Duration ahead_ = {};  ///< of the scheduler's clock: duration of the inline tasks in this turn
+  Duration spent_ = {};  ///< by the running task
   int loop_depth_ = 0;
   bool killed_ = false;
 };

@@ -31,6 +31,25 @@ struct Turn : Fixture {};
 struct Clock : Fixture {};
 struct Lanes : Fixture {};
 
+TEST_F(Lanes, ATaskThatSpendsTimeEndsLaterAndLetsTheLoopGoOn) {
+  for (const std::uint64_t inline_percent : {0U, 100U}) {
+    const auto runtime = make(inline_percent);
+    const auto lane = runtime->make_lane(Lane::fsm);
+    runtime->start_timer(runtime->now() + 1s, [&] { log += "timer "; });
+    runtime->start_timer(runtime->now() + 3s, [&] { log += "late"; });
+    runtime->loop().post([&] {
+      lane->post_short([&] {
+        runtime->spend(2s);
+        runtime->loop().post([&] { log += "done "; });
+      });
+      lane->post_short([&] { log += "next "; });
+    });
+    run();
+    const std::string seen = std::exchange(log, {});
+    EXPECT_TRUE(seen == "timer done next late" || seen == "timer next done late") << seen;
+  }
+}
+
 // The order of a turn (ARCHITECTURE.md). Tasks that are added at its end wait for the next turn.
 TEST_F(Turn, StepsInputThenTimersThenInputEndThenTurnEnd) {
   const auto runtime = make(0);
