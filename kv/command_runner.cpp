@@ -12,11 +12,11 @@ namespace proa::kv {
 CommandRunner::Outcome CommandRunner::run(const Command& command, Args args, Keyspace::Turn turn,
                                           std::size_t position, ScriptHost* host) {
   const bool is_entry = turn.index != LogIndex{};
-  turn.may_change = is_entry && command.is_entry() && host == nullptr;
+  turn.may_change = is_entry && command.is_entry();
   turn.counts_hits = command.has(kReadOnly);
   keys_.begin(turn);
   const std::uint64_t seed =
-      turn.may_change ? turn.index.value * kCommandsPerBatchMax + position : seeds_.next();
+      is_entry ? turn.index.value * kCommandsPerBatchMax + position : seeds_.next();
   ReplyWriter& reply = *turn.reply;
   Call call{command, args, keys_, reply, Random{seed}, {}, host};
   if (has_long_key(command, args)) {

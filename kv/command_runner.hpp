@@ -26,7 +26,7 @@ class CommandRunner {
       : databases_(databases), keys_(databases, events) {}
 
   /// `turn` has the index, the time, the origin, the database and the reply. In an entry the
-  /// command is its step at `position`. Only a command with kScript has a `host`.
+  /// command is its step at `position`. A command with kScript has a `host`, and runs as a read.
   Outcome run(const Command& command, Args args, Keyspace::Turn turn, std::size_t position,
               ScriptHost* host = nullptr);
 
@@ -38,7 +38,7 @@ class CommandRunner {
 
   Databases& databases_;
   Keyspace keys_;
-  Random seeds_{0};  ///< for commands that change nothing
+  Random seeds_{0};  ///< for reads
   std::vector<std::size_t> key_positions_ = {};
 };
 

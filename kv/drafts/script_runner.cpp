@@ -60,9 +60,8 @@ ScriptRunner::Outcome ScriptRunner::run(const Script& script) {
   Outcome outcome;
   if (end_ == ScriptEnd::none) {
     ReplyWriter reply{script.step.context.protocol, &outcome.reply, room()};
-    Keyspace::Turn turn = script.turn;
-    turn.database = script.step.context.database;
-    turn.reply = &reply;
+    const Keyspace::Turn turn{
+        .now = script.turn.now, .database = script.step.context.database, .reply = &reply};
     const Args args = script.batch.args_of(script.step);
     outcome.needs = outer_.run(*script.step.command, args, turn, 0, this).needs;
   }
@@ -89,7 +88,6 @@ void ScriptRunner::begin(const Script& script) {
 
 void ScriptRunner::end(ReplyBytes& reply) {
   using State = ScriptControl::State;
-  // The command has written its own error only if must_end has told it to end.
   bool has_error = end_ != ScriptEnd::none && reply.text.starts_with('-');
   const bool is_killed =
       std::exchange(is_busy_, false) && control_.state.exchange(State::idle) == State::killed;
@@ -138,6 +136,7 @@ void ScriptRunner::run(const Command& command, Context context, Args args, Reply
   if (may_write && !std::exchange(has_mark_, true)) draft->journal.mark();
   const std::uint64_t bytes_before = may_write ? databases_.bytes() : 0;
   Keyspace::Turn turn = script_->turn;
+  if (!may_write) turn.index = {};  // as a read, since it has no position in the entry
   turn.database = context.database;
   turn.reply = &writer;
   const std::size_t position = may_write ? draft->position + draft->writes.steps() : 0;

@@ -13,8 +13,9 @@
 #include "kv/level1/translation.hpp"
 
 // Commands of Redis clients, from their arguments to the store. A command that ends one server ends
-// all of them, and again at each start. Two stores get the same entries. The second writes no
-// replies, and is sometimes restored from its snapshot. Their digests must be the same.
+// all of them, and again at each start. Two stores get the same entries, after a draft if they need
+// one. The second writes no replies, and is sometimes restored from its snapshot. Their digests
+// must be the same.
 //
 // A request is one byte for its command, one for its number of arguments and for what precedes it,
 // and one for each argument.
@@ -62,7 +63,7 @@ class TwoStores : Responses {
     PROA_ASSERT(replies.all.size() == 1);
     second_.index = next(second_.index);
     const Committed entry{
-        .index = second_.index, .appended_at = wall_time(first_.now), .command = batch};
+        .index = second_.index, .appended_at = wall_time(first_.now), .command = first_.last_entry};
     second_.store.apply({&entry, 1}, *this);
     keep_if_bulk(replies.bytes.joined());
   }

@@ -7,6 +7,6 @@ proa_library(random_commands
 proa_test(kv_outside
   LAYER   11
   DEPS    kv
-  SOURCES all_commands_test.cpp dump_exchange_test.cpp long_double_test.cpp redis_comparison_test.cpp reference_server.cpp
-          store_threads_test.cpp
+  SOURCES all_commands_test.cpp dump_exchange_test.cpp long_double_test.cpp random_drafts_test.cpp
+          redis_comparison_test.cpp reference_server.cpp store_threads_test.cpp
   LINK    proa::random_commands)

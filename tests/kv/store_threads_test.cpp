@@ -9,8 +9,8 @@
 #include "proa/base/random.hpp"
 
 // Goal: snapshots and queries see the state between two entries, also while entries run. Method:
-// each entry writes the same number to a fixed key, a random key and a list. Other threads write
-// and restore snapshots and read the store.
+// each entry writes the same number to a fixed key, a random key and a list. Drafts that are
+// dropped write another. Other threads write and restore snapshots and read the store.
 
 namespace proa::kv {
 namespace {
@@ -18,6 +18,7 @@ namespace {
 constexpr std::uint64_t kCommands = 4000;
 constexpr std::uint64_t kKeys = 1200;
 constexpr std::uint64_t kCommandsPerSnapshot = 200;
+constexpr std::uint64_t kCommandsPerDraft = 20;
 
 class StoreThreads : public ::testing::Test {
  protected:
@@ -32,8 +33,23 @@ class StoreThreads : public ::testing::Test {
                           "RPUSH list " + text, "SETRANGE long 3000 " + text});
       ASSERT_TRUE(apply_entry(store_, batch, number));
       if (number % kCommandsPerSnapshot == 0) take_snapshot();
+      if (number % kCommandsPerDraft == 0) draft_and_drop(next(LogIndex{number}));
     }
     done_ = true;
+  }
+
+  void draft_and_drop(LogIndex index) {
+    BatchWriter writer{0, {}, "default"};
+    for (const char* const line :
+         {"SET newest -1", "RPUSH list -1", "SETRANGE long 3000 -1", "FLUSHALL", "EVAL return 0"}) {
+      const Words words = words_of(line);
+      writer.add({}, std::vector<std::string_view>{words.begin(), words.end()});
+    }
+    const SharedBytes batch = writer.take();
+    const Committed entry{.index = index, .command = batch};
+    KeptDrafts drafts;
+    store_.draft({&entry, 1}, drafts);
+    EXPECT_EQ(drafts.replaced.size(), 1U);
   }
 
   /// The previous one is written: a node takes one snapshot at a time.
