@@ -13,10 +13,10 @@
 namespace proa::kv::lua {
 
 /// A Lua state with the libraries, for tests and the fuzzer. Its time is the number of checks and
-/// hooks. The global `luajit` holds the replaced functions of `string` and `table`.
+/// hooks. The global `luajit` holds the replaced functions of `string`.
 class TestLua final : public Limits {
  public:
-  std::size_t checks_max = 100'000;  ///< for each run
+  std::size_t checks_max = 1'000'000;  ///< for each run
   std::size_t bytes_max = std::size_t{64} << 20;
 
   TestLua() : state_(lua_newstate(reallocate, this)) {
@@ -34,13 +34,13 @@ class TestLua final : public Limits {
   TestLua(const TestLua&) = delete;
   TestLua& operator=(const TestLua&) = delete;
 
-  lua_State* state() const { return state_; }
-
   /// Runs a list of expressions, or else statements, in which `...` is `argument`. Gives the
   /// results with ` | ` between them, or the error without its place. `<0a>` is a byte.
   std::string operator()(const std::string& code, std::string_view argument = "") {
     checks_ = 0;
+    stack_start_ = stack_place();
     lua_settop(state_, 0);
+    reset_libraries(state_);
     lua_gc(state_, LUA_GCCOLLECT, 0);
     lua_getglobal(state_, "shown");
     // No tail call, which would drop the name of the function from errors.
@@ -69,8 +69,8 @@ class TestLua final : public Limits {
   static constexpr std::intptr_t kStackBytesMax = 1 << 20;
   static constexpr const char* kPrelude = R"lua(
     jit.off()
-    luajit = {find = string.find, match = string.match, gmatch = string.gmatch, gsub = string.gsub,
-              sort = table.sort}
+    luajit = {find = string.find, match = string.match, gmatch = string.gmatch, gsub = string.gsub}
+    local sort = table.sort
     function pass(...) return ... end
     local function show(value, is_element)
       local kind = type(value)
@@ -86,7 +86,7 @@ class TestLua final : public Limits {
       for key, element in pairs(value) do
         if not listed[key] then named[#named + 1] = show(key) .. '=' .. show(element, true) end
       end
-      luajit.sort(named)
+      sort(named)
       for _, field in ipairs(named) do listed[#listed + 1] = field end
       return '{' .. table.concat(listed, ',') .. '}'
     end
@@ -121,7 +121,7 @@ class TestLua final : public Limits {
     return nullptr;
   }
 
-  std::intptr_t stack_start_ = stack_place();
+  std::intptr_t stack_start_ = 0;
   std::size_t checks_ = 0;
   std::size_t bytes_ = 0;
   lua_State* state_;

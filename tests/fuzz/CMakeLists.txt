@@ -45,6 +45,7 @@ fuzzer(resp_requests DEPS server_redis
 fuzzer(data_commands DEPS kv OPTIONS -runs=20000 -max_len=128)
 fuzzer(kv_encodings DEPS kv server_replica server_redis OPTIONS -runs=50000 -max_len=256)
 fuzzer(rdb DEPS kv OPTIONS -runs=50000 -max_len=128)
+fuzzer(lua_libraries DEPS kv OPTIONS -runs=10000 -max_len=128 -dict=${CMAKE_CURRENT_SOURCE_DIR}/lua.dict)
 fuzzer(data_directory DEPS node store testing transport SOURCES machine.hpp stored_files.hpp stored_files.cpp
        OPTIONS -runs=10000 -max_len=25 -len_control=0 -timeout=20)
 fuzzer(peer_messages DEPS node store testing transport SOURCES machine.hpp
