@@ -49,12 +49,14 @@ struct Events {
 
   std::vector<Message> messages = {};
   std::vector<Change> changes = {};
-  bool replaces_keys = false;  ///< any key may have changed: FLUSHDB, FLUSHALL, SWAPDB
-  bool has_gap = false;        ///< a snapshot has replaced the state, so events are missing
-  bool changes_users = false;  ///< see Store::users
+  bool replaces_keys = false;     ///< any key may have changed: FLUSHDB, FLUSHALL, SWAPDB
+  bool has_gap = false;           ///< a snapshot has replaced the state, so events are missing
+  bool changes_users = false;     ///< see Store::users
+  bool changes_settings = false;  ///< see Store::settings
 
   bool empty() const {
-    return messages.empty() && changes.empty() && !replaces_keys && !has_gap && !changes_users;
+    return messages.empty() && changes.empty() && !replaces_keys && !has_gap && !changes_users &&
+           !changes_settings;
   }
 };
 

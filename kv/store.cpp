@@ -208,9 +208,11 @@ void Store::apply(std::span<const Committed> batch, Responses& responses) {
   std::optional<Error> failure = state_.with([&](const auto& state) {
     state->events.set_interest(interest_.copy());
     const Hash* const users = state->databases.definitions.of(Defined::user).get();
+    const Settings* const settings = state->databases.settings.get();
     state->apply(batch, responses);
     events = state->events.take();
-    // `published_` still owns the old object, so no new one has its address.
+    // `published_` still owns the old objects, so no new one has their addresses.
+    events.changes_settings = settings != state->databases.settings.get();
     events.changes_users = users != state->databases.definitions.of(Defined::user).get();
     publish(*state);
     return state->failure;

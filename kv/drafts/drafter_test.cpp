@@ -219,6 +219,15 @@ TEST(AScriptWithoutAClock, EndsAfterCountedSteps) {
     EXPECT_TRUE(store({name, "while true do end", "0"}).starts_with('-')) << name;
 }
 
+TEST(TheTimeLimitOfScripts, IsAnEventWhenItChanges) {
+  TestStore store;
+  int changes = 0;
+  store.store.set_listener([&](const Events& all) { changes += all.changes_settings ? 1 : 0; });
+  store("CONFIG SET busy-reply-threshold 5");
+  store("SET k v");
+  EXPECT_EQ(changes, 1);
+}
+
 TEST(TheTimeLimitOfScripts, HasTwoNamesAndARange) {
   Settings settings;
   EXPECT_FALSE(settings.set("busy-reply-threshold", "0"));
