@@ -28,6 +28,7 @@ std::span<const Command> message_commands();
 std::span<const Command> script_commands();
 std::span<const Command> set_commands();
 std::span<const Command> settings_commands();
+std::span<const Command> slot_commands();
 std::span<const Command> sort_commands();
 std::span<const Command> sorted_set_combining_commands();
 std::span<const Command> sorted_set_commands();
@@ -40,35 +41,21 @@ std::span<const Command> string_commands();
 std::span<const Command> user_commands();
 std::span<const Command> watch_commands();
 
-inline constexpr std::array kFamilies = {&bitmap_commands,
-                                         &counter_commands,
-                                         &database_commands,
-                                         &definition_commands,
-                                         &draft_commands,
-                                         &dump_commands,
-                                         &expiry_commands,
-                                         &function_commands,
-                                         &geo_commands,
-                                         &hash_commands,
-                                         &hash_deadline_commands,
-                                         &hyperloglog_commands,
-                                         &import_commands,
-                                         &key_commands,
-                                         &list_commands,
-                                         &message_commands,
-                                         &script_commands,
-                                         &set_commands,
-                                         &settings_commands,
-                                         &sort_commands,
-                                         &sorted_set_combining_commands,
-                                         &sorted_set_commands,
-                                         &sorted_set_range_commands,
-                                         &stream_claim_commands,
-                                         &stream_commands,
-                                         &stream_group_commands,
-                                         &stream_info_commands,
-                                         &string_commands,
-                                         &user_commands,
+inline constexpr std::array kFamilies = {&bitmap_commands,        &counter_commands,
+                                         &database_commands,      &definition_commands,
+                                         &draft_commands,         &dump_commands,
+                                         &expiry_commands,        &function_commands,
+                                         &geo_commands,           &hash_commands,
+                                         &hash_deadline_commands, &hyperloglog_commands,
+                                         &import_commands,        &key_commands,
+                                         &list_commands,          &message_commands,
+                                         &script_commands,        &set_commands,
+                                         &settings_commands,      &slot_commands,
+                                         &sort_commands,          &sorted_set_combining_commands,
+                                         &sorted_set_commands,    &sorted_set_range_commands,
+                                         &stream_claim_commands,  &stream_commands,
+                                         &stream_group_commands,  &stream_info_commands,
+                                         &string_commands,        &user_commands,
                                          &watch_commands};
 
 }  // namespace proa::kv

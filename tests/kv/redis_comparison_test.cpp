@@ -109,6 +109,7 @@ bool is_same_reply(std::string_view name, const std::string& ours, const std::st
 bool is_comparable(const Command& row, const Words& words) {
   // Elements with equal weights then have no defined order.
   if (std::ranges::contains(words, "BY") && std::ranges::contains(words, "ALPHA")) return false;
+  if (row.group == Group::cluster) return false;  // that Redis runs without a cluster
   // In a short list, Redis 8.8 accepts an index near 2^63 for LSET.
   if (row.name == "lset" && words.size() > 2 && words[2].size() > 10) return false;
   return !is_among(row.name, "dump restore memory|usage") && !row.name.starts_with("object") &&
