@@ -27,7 +27,8 @@ enum class CallKind : std::uint8_t {
   restore_and_reset_time = 14,
   /// (the identity that its recovery has drawn) -> that of the cluster. See recovered_cluster.hpp.
   recovered = 15,
-  verify = 16,  ///< () -> index of the entry at which all servers compute their digests
+  verify = 16,           ///< () -> index of the entry at which all servers compute their digests
+  sentinel_client = 24,  ///< (host) -> (); see Members::tell_leader_of_client
 };
 
 constexpr std::uint8_t number_of(CallKind kind) { return static_cast<std::uint8_t>(kind); }

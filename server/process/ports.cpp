@@ -38,13 +38,14 @@ std::size_t files_for_clients() {
   return files.rlim_cur > 2 * reserved ? files.rlim_cur - reserved : files.rlim_cur / 2;
 }
 
-/// If the port listens on every interface, messages name the host that other servers use.
+/// If the port listens on every interface, clients are given the host that other servers use.
 Result<TcpPort> open_port(const std::shared_ptr<AsioRuntime>& runtime, const StreamLayer& peers,
                           TcpOptions options) {
   PROA_TRY(const HostPort bound, parse_host_port(options.bind));
   PROA_TRY(HostPort advertised, parse_host_port(peers.local_address().value));
   advertised.port = bound.port;
-  if (is_unspecified(bound.host)) options.advertise = to_string(advertised);
+  if (options.advertise.empty() && is_unspecified(bound.host))
+    options.advertise = to_string(advertised);
   return open_tcp_port(runtime, options);
 }
 
@@ -71,6 +72,7 @@ Result<TcpPort> open_for_clients(const Settings& settings,
   PROA_TRY(TcpPort port,
            open_port(runtime, *ports.peers,
                      {.bind = settings.listen,
+                      .advertise = settings.announce,
                       .connections_max = ports.clients_max + handshakes_max + kRefusedMax,
                       .accepts_per_turn_max = kAcceptsPerTurnMax,
                       .low_priority = true}));

@@ -16,13 +16,15 @@ Access access_of(const Settings& settings) {
 }  // namespace
 
 RedisServerOptions redis_options(const Settings& settings, std::size_t clients_max,
-                                 std::shared_ptr<Logger> logger) {
+                                 std::shared_ptr<Members> members, std::shared_ptr<Logger> logger) {
   return {.clients_max = clients_max,
           .version = kVersion,
           .logger = std::move(logger),
           .memory_max = memory_limits(settings.memory_limit).data,
           .idle_max = settings.client_idle,
-          .access = access_of(settings)};
+          .access = access_of(settings),
+          .members = std::move(members),
+          .service_names = settings.service_names};
 }
 
 }  // namespace proa::server

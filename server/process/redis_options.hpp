@@ -9,6 +9,6 @@
 namespace proa::server {
 
 RedisServerOptions redis_options(const Settings& settings, std::size_t clients_max,
-                                 std::shared_ptr<Logger> logger);
+                                 std::shared_ptr<Members> members, std::shared_ptr<Logger> logger);
 
 }  // namespace proa::server

@@ -9,6 +9,7 @@
 #include "server/process/redis_options.hpp"
 #include "server/process/startup_replica.hpp"
 #include "server/process/version.hpp"
+#include "server/redis/server_context.hpp"
 
 namespace proa::server {
 namespace {
@@ -61,6 +62,7 @@ ServerProcess::~ServerProcess() {
   redis_.reset();
   if (runtime_ != nullptr)
     on_loop(*runtime_, [this] {
+      members_->stop();
       membership_.reset();
       if (first_start_ != nullptr) first_start_->stop();
       first_start_.reset();
@@ -129,7 +131,7 @@ Result<void> ServerProcess::start_redis() {
       runtime_, ports_.clients,
       std::make_shared<StartupReplica>(runtime_, data_->identity().id(),
                                        [this] { return startup(); }),
-      redis_options(settings_, ports_.clients_max, logger_));
+      redis_options(settings_, ports_.clients_max, members_, logger_));
   return redis_->start();
 }
 
@@ -253,6 +255,7 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
                                   .memory = memory});
   replica_->serve(*calls_);
   redis_->set_replica(replica_);
+  on_loop(*runtime_, [this] { watch_members(); });
   if (http_ == nullptr) return {};
   http_->run(*raft_, config.local_id, calls_to_members());
   return {};
@@ -267,6 +270,15 @@ void ServerProcess::follow_membership() {
                                                                      .addresses = *addresses_,
                                                                      .logger = logger_,
                                                                      .failed = failed_});
+}
+
+void ServerProcess::watch_members() {
+  members_->run({.runtime = runtime_,
+                 .raft = *raft_,
+                 .calls = calls_to_members(),
+                 .self = data_->identity().id(),
+                 .address = parts_of(ports_.clients->local_address().value)},
+                *calls_);
 }
 
 void ServerProcess::when_caught_up(Fn<void()> done) {

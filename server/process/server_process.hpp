@@ -14,6 +14,7 @@
 #include "server/process/first_start.hpp"
 #include "server/process/http_service.hpp"
 #include "server/process/listed_addresses.hpp"
+#include "server/process/member_watch.hpp"
 #include "server/process/own_membership.hpp"
 #include "server/process/ports.hpp"
 #include "server/process/snapshot_thresholds.hpp"
@@ -63,6 +64,7 @@ class ServerProcess {
   void stop_raft();
   void answer_recovered_servers();
   void follow_membership();
+  void watch_members();
   void follow_data();
   void compare_clock();
   Result<Config> raft_config() const;
@@ -81,6 +83,7 @@ class ServerProcess {
   std::unique_ptr<CallServer> calls_ = {};
   std::unique_ptr<FirstStart> first_start_ = {};  ///< until Raft runs
   std::unique_ptr<OwnMembership> membership_ = {};
+  std::shared_ptr<MemberWatch> members_ = std::make_shared<MemberWatch>();
   std::shared_ptr<Fn<void(Error)>> failed_ = {};  ///< of run()
   std::shared_ptr<kv::Store> store_ = {};
   std::unique_ptr<Raft> raft_ = {};

@@ -5,9 +5,11 @@
 #include <charconv>
 #include <filesystem>
 #include <memory>
+#include <ranges>
 
 #include "proa/base/host_port.hpp"
 #include "server/admin/identity.hpp"
+#include "server/redis/members.hpp"
 
 namespace proa::server {
 namespace {
@@ -65,6 +67,41 @@ Result<std::string> parse_address(std::string_view value) {
 
 Result<void> set_listen(Settings& settings, std::string_view value) {
   PROA_TRY(settings.listen, parse_address(value));
+  return {};
+}
+
+/// Replies and messages for clients separate words by blanks and commas.
+bool is_one_word(std::string_view text, std::size_t bytes_max) {
+  const auto is_plain = [](char letter) { return letter > ' ' && letter <= '~' && letter != ','; };
+  return !text.empty() && text.size() <= bytes_max && std::ranges::all_of(text, is_plain);
+}
+
+Result<void> set_announce(Settings& settings, std::string_view value) {
+  constexpr std::size_t kHostBytesMax = 255;
+  if (value.empty()) return {};
+  PROA_TRY(const HostPort address, parse_host_port(value));
+  if (is_unspecified(address.host) || !is_one_word(address.host, kHostBytesMax) ||
+      address.host.find_first_of("/@") != std::string::npos || address.port == 0) {
+    return invalid("no client can connect to " + in_quotes(value) +
+                   "; give the host and the port at which clients reach this server");
+  }
+  settings.announce = value;
+  return {};
+}
+
+Result<void> set_service_names(Settings& settings, std::string_view value) {
+  if (value.empty()) return {};
+  settings.service_names.clear();
+  for (const auto part : std::views::split(value, ',')) {
+    const std::string_view name{part};
+    if (!is_one_word(name, kServiceNameBytesMax)) {
+      return invalid(in_quotes(name) + " is not a name; write 1 to " +
+                     std::to_string(kServiceNameBytesMax) +
+                     " letters, digits or signs without blanks, and commas between the names");
+    }
+    if (!std::ranges::contains(settings.service_names, name))
+      settings.service_names.emplace_back(name);
+  }
   return {};
 }
 
@@ -242,6 +279,14 @@ constexpr auto kSettings = std::to_array<Setting>({
      "give all servers the same list, in the same order",
      set_cluster},
     {"listen", "HOST:PORT", "address for Redis clients (127.0.0.1:7400)", set_listen},
+    {"announce", "HOST:PORT",
+     "address that clients in sentinel or cluster mode are given for this server (as --listen; "
+     "for 0.0.0.0 the host of this server in --cluster)",
+     set_announce},
+    {"service_names", "NAME,...",
+     "names for clients in sentinel mode; only those that look for theirs in SENTINEL MASTERS, as "
+     "redis-py does, need it here (mymaster)",
+     set_service_names},
     {"password", "TEXT",
      "password of Redis clients; other users of this machine can read a flag, so prefer the "
      "environment or a file (none: only clients of this machine are served)",

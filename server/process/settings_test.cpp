@@ -36,6 +36,19 @@ TEST(Settings, AFlagWinsOverTheEnvironmentAndTheEnvironmentOverTheFile) {
   EXPECT_EQ(settings.self()->address, ServerAddress{"h1:7401"});
 }
 
+TEST(Settings, TheAnnouncedAddressIsOneThatClientsCanConnectTo) {
+  EXPECT_EQ(make_settings(good(), {}, {{"announce", "[::1]:6379"}}).value().announce, "[::1]:6379");
+  for (const char* const address : {"0.0.0.0:1", ":1", "h:0", "a b:1", "a,b:1", "user@h:1"})
+    EXPECT_THAT(refusal_of("announce", address), HasSubstr("no client can connect")) << address;
+}
+
+TEST(Settings, ServiceNamesAreWordsBetweenCommas) {
+  EXPECT_THAT(make_settings(good(), {{"service_names", "a,b-1,a"}}, {}).value().service_names,
+              ::testing::ElementsAre("a", "b-1"));
+  for (const char* const names : {"a,", "a, b"})
+    EXPECT_THAT(refusal_of("service_names", names), HasSubstr("is not a name")) << names;
+}
+
 TEST(Settings, AnEmptyValueNeverTurnsAProtectionOff) {
   EXPECT_THAT(make_settings(good(), {{"tls", ""}}, {{"tls", "/tls"}}).error().detail,
               HasSubstr("PROA_TLS: it is empty"));

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "proa/base/logger.hpp"
 #include "proa/base/time.hpp"
@@ -12,6 +13,8 @@
 #include "server/redis/request_parser.hpp"
 
 namespace proa::server {
+
+class Members;
 
 /// The limits for commands, bytes and idle time are for one connection.
 struct RedisServerOptions {
@@ -37,6 +40,9 @@ struct RedisServerOptions {
   Duration long_work_max = std::chrono::milliseconds{5};  ///< see LongWork
   Access access = {};
   Duration answer_limit = AnswerClock::kLimit;
+  /// nullptr: clients learn only the addresses of this server and the leader, and of no change.
+  std::shared_ptr<Members> members = {};
+  std::vector<std::string> service_names = {"mymaster"};  ///< of SENTINEL MASTERS
 };
 
 }  // namespace proa::server
