@@ -23,6 +23,11 @@ proa_executable(lock_service
   DEPS    runtime
   SOURCES lock_service.cpp)
 
+proa_executable(raffle
+  LAYER   11
+  DEPS    runtime
+  SOURCES raffle.cpp)
+
 proa_executable(shared_port
   LAYER   11
   DEPS    runtime
@@ -51,7 +56,7 @@ if(PROA_TESTS)
            $<TARGET_FILE:counter> $<TARGET_FILE:counter_six_parts>)
   add_test(NAME examples.readme COMMAND ${Python3_EXECUTABLE}
            ${CMAKE_CURRENT_SOURCE_DIR}/readme_test.py ${PROJECT_SOURCE_DIR})
-  foreach(example lock_service shared_port waiting_room)
+  foreach(example lock_service raffle shared_port waiting_room)
     add_test(NAME examples.${example} COMMAND ${Python3_EXECUTABLE}
              ${CMAKE_CURRENT_SOURCE_DIR}/${example}_test.py $<TARGET_FILE:${example}>)
     set_tests_properties(examples.${example} PROPERTIES TIMEOUT 300)

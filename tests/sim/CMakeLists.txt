@@ -1,8 +1,8 @@
 proa_library(sim_parts
   LAYER   11
   DEPS    testing
-  SOURCES campaign.cpp coverage_tally.cpp oracle.cpp plan.cpp reloader.cpp replay.cpp restarter.cpp
-          restorer.cpp state_faults.cpp tally.cpp upgrader.cpp
+  SOURCES campaign.cpp coverage_tally.cpp drafted_commands.cpp oracle.cpp plan.cpp reloader.cpp
+          replay.cpp restarter.cpp restorer.cpp state_faults.cpp tally.cpp upgrader.cpp
   TESTS   coverage_tally_test.cpp half_open_sim_test.cpp oracle_test.cpp snapshot_sim_test.cpp tape_sim_test.cpp)
 
 proa_executable(sim_campaign

@@ -37,6 +37,7 @@ class Campaign {
                    apart("disks of state machines")),
         fsm_choices_(apart("state machines")) {
     if (plan_.restores.are_interrupted) cluster().invariants().allow_lost_restores();
+    if (plan_.marked_percent > 0) requests_.mark(plan_.marked_percent, apart("marked commands"));
     run_.add(restorer_);
     if (plan_.reloads) run_.add(reloader_);
     if (plan_.restarts) run_.add(restarter_);

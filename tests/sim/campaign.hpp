@@ -16,7 +16,8 @@ enum class FsmTrouble : std::uint8_t { none, snapshots, restores };
 struct Plan : testing::World {
   RestorerOptions restores = {};
   std::size_t command_bytes_max = 256;
-  std::size_t ballast_bytes = 0;  ///< filler in each snapshot
+  std::uint64_t marked_percent = 0;  ///< of the commands need a draft
+  std::size_t ballast_bytes = 0;     ///< filler in each snapshot
   /// Of state machines with a storage of their own (AppendFsm::Storage); 0: they have none.
   std::uint64_t calls_per_sync = 0;
   FsmTrouble fsm_trouble = FsmTrouble::none;

@@ -4,6 +4,8 @@
 #include <cstring>
 #include <utility>
 
+#include "tests/sim/drafted_commands.hpp"
+
 namespace proa::sim {
 namespace {
 
@@ -15,6 +17,10 @@ constexpr std::uint64_t kStatesApart = 4000;  // more than the writes during a r
 constexpr std::uint64_t kRestoredChain = 0xD6E8FEB86659FD93U;
 
 std::string text_of(AttemptId attempt) { return "write " + std::to_string(attempt.value); }
+
+std::uint64_t chain_after(std::uint64_t chain, const Committed& entry) {
+  return (chain ^ attempt_of(entry.command).value) * 0x9E3779B97F4A7C15U + entry.index.value;
+}
 
 Result<std::vector<std::byte>> read_all(ByteSource& source) {
   std::vector<std::byte> bytes;
@@ -102,6 +108,13 @@ void Oracle::check_level(std::uint64_t needs, std::uint64_t has) const {
 
 void Oracle::uses_foreign_storage() const {
   violated_("a foreign storage is refused: a server uses the state machine of another one");
+}
+
+void Oracle::check_draft(const Committed& entry, const Appended& before) const {
+  const std::optional<std::string> wrong = difference_from_draft(entry, before.chain);
+  if (!wrong) return;
+  violated_("drafts: " + text_of(attempt_of(entry.command)) + " at " + to_string(entry.index) +
+            " " + *wrong);
 }
 
 Appended Oracle::new_restore() {
@@ -237,14 +250,23 @@ void AppendFsm::apply(std::span<const Committed> batch, Responses& responses) {
     const AttemptId attempt = attempt_of(entry.command);
     const Appended before = state_;
     ++state_.count;
-    state_.chain = (state_.chain ^ attempt.value) * 0x9E3779B97F4A7C15U + entry.index.value;
+    state_.chain = chain_after(state_.chain, entry);
     last_applied_ = entry.index;
     if (level_ != 0) level_needed_ = std::max(level_needed_, level_of(attempt));
     if (level_ != 0) oracle_.check_level(level_of(attempt), level_);
     oracle_.applied(attempt, entry.index, before, state_);
+    oracle_.check_draft(entry, before);
     if (responses.wanted(position)) responses.set(position, state_);
   }
   changed(last_applied_);
+}
+
+bool AppendFsm::needs_draft(ByteView command) const { return is_marked(command); }
+
+void AppendFsm::draft(std::span<const Committed> round, Drafts& drafts) {
+  std::uint64_t chain = state_.chain;
+  for (std::size_t at = 0; at < round.size() && draft_one(round, at, chain, drafts); ++at)
+    chain = chain_after(chain, round[at]);
 }
 
 /// Writes the state, then the filler.

@@ -48,6 +48,7 @@ class Oracle : public testing::CommandChecker {
   /// A state machine of level `has` gets a command or a snapshot of level `needs`.
   void check_level(std::uint64_t needs, std::uint64_t has) const;
   void uses_foreign_storage() const;
+  void check_draft(const Committed& entry, const Appended& before) const;
 
   /// The state for a restore by a user. It counts more commands than any state before, so counts
   /// never decrease.
@@ -120,6 +121,8 @@ class AppendFsm final : public Fsm {
   LogIndex durable_index() const override { return durable_; }
   bool restore_detects_damage() const override { return detects_damage_; }
   Result<std::uint64_t> claim_storage(std::uint64_t owner) override;
+  bool needs_draft(ByteView command) const override;
+  void draft(std::span<const Committed> round, Drafts& drafts) override;
   DigestTask digest() override;
 
   /// The content of a snapshot of this state.

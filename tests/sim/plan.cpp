@@ -1,15 +1,13 @@
 #include <array>
 
 #include "tests/sim/campaign.hpp"
+#include "tests/sim/drafted_commands.hpp"
 
 namespace proa::sim {
 namespace {
 
 using namespace std::chrono_literals;
 using testing::Choices;
-
-constexpr std::size_t kCommandBytesMax =
-    64 << 10;  ///< small, so that a command over the limit is cheap
 
 template <std::size_t N, class T>
 T one_of(Choices& random, const std::array<T, N>& choices) {
@@ -90,6 +88,14 @@ void draw_agreement(Choices random, Plan& plan) {
   plan.nemesis.weights[static_cast<std::size_t>(testing::Move::recover)] = 0;
 }
 
+/// One seed of four.
+void draw_drafts(Choices random, Plan& plan) {
+  random.begin("drafts");
+  const bool has_drafts = random.percent(25);
+  const auto marked_percent = one_of<3, std::uint64_t>(random, {5, 30, 100});
+  if (has_drafts) plan.marked_percent = marked_percent;
+}
+
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed, testing::TapeDeck* deck) {
@@ -102,6 +108,7 @@ Plan draw_plan(std::uint64_t seed, testing::TapeDeck* deck) {
   draw_use(random.apart("use"), plan);
   draw_interrupted_restores(random.apart("interrupted restores"), plan);
   draw_agreement(random.apart("agreement"), plan);
+  draw_drafts(random.apart("drafts"), plan);
   plan.cluster.config.command_bytes_max = kCommandBytesMax;
   return plan;
 }
