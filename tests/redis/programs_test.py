@@ -3,17 +3,14 @@
 
     programs_test.py BUILD [TEST ...]
 
-Their libraries come from the registries of their languages, into BUILD/redis-programs. A test is
-skipped if its runtime is missing or its registry does not answer.
+A test is skipped if its runtime is missing or its registry does not answer.
 """
 
 import contextlib
-import hashlib
 import json
 import os
 import pathlib
 import queue
-import shutil
 import signal
 import subprocess
 import sys
@@ -22,75 +19,12 @@ import time
 import unittest
 
 from redis_cluster import WAIT_S, Cluster
+from runtimes import Runtimes
 
 BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else "build/dev").resolve()
-SOURCES = pathlib.Path(__file__).parent / "programs"
-INSTALL_S = 240  # limit for fetching the libraries of one language
+RUNTIMES = Runtimes(BUILD)
 WRITES = 800
 JOBS = 40
-
-
-def installed(language, needed, install):
-    """The folder with the libraries that the file `needed` names; install(folder) fills it."""
-    text = (SOURCES / needed).read_bytes()
-    folder = BUILD / "redis-programs" / f"{language}-{hashlib.sha256(text).hexdigest()[:12]}"
-    if (folder / "complete").exists():
-        return folder
-    shutil.rmtree(folder, ignore_errors=True)
-    folder.mkdir(parents=True)
-    shutil.copy(SOURCES / needed, folder)
-    try:
-        install(folder)
-    except (OSError, subprocess.SubprocessError) as error:
-        output = getattr(error, "output", None) or b""
-        raise unittest.SkipTest(f"no libraries for {language}: {error} "
-                                f"{output.decode(errors='replace')[-300:]}") from error
-    (folder / "complete").touch()
-    return folder
-
-
-def run(folder, *command):
-    subprocess.run(command, cwd=folder, check=True, timeout=INSTALL_S, stdout=subprocess.PIPE,
-                   stderr=subprocess.STDOUT)
-
-
-def runtime(program):
-    found = shutil.which(program) or shutil.which(program, path="/usr/local/go/bin")
-    if found is None:
-        raise unittest.SkipTest(f"{program} is not installed")
-    return found
-
-
-def python_command(script, needed="requirements.txt"):
-    def install(folder):
-        run(folder, sys.executable, "-m", "venv", "venv")
-        run(folder, "venv/bin/pip", "install", "--quiet", "--requirement", needed)
-    return [installed("python", needed, install) / "venv/bin/python", SOURCES / script]
-
-
-def node_command(script):
-    node, npm = runtime("node"), runtime("npm")
-    folder = installed("node", "package.json", lambda folder: run(
-        folder, npm, "install", "--no-audit", "--no-fund", "--no-package-lock"))
-    return [node, shutil.copy(SOURCES / script, folder)]  # node looks for libraries beside the script
-
-
-def go_command():
-    go = runtime("go")
-
-    def install(folder):
-        for name in ("go.sum", "failover.go"):
-            shutil.copy(SOURCES / "go" / name, folder)
-        run(folder, go, "build", "-o", "failover", ".")
-    return [installed("go", "go/go.mod", install) / "failover"]
-
-
-def java_command(script):
-    java, maven = runtime("java"), runtime("mvn")
-    folder = installed("java", "pom.xml", lambda folder: run(
-        folder, maven, "--quiet", "--batch-mode", "enforcer:enforce", "dependency:copy-dependencies",
-        "-DoutputDirectory=libraries"))
-    return [java, "-cp", f"{folder}/libraries/*", SOURCES / script]
 
 
 class Sites(unittest.TestCase):
@@ -111,16 +45,19 @@ class Sites(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_django_cache_sessions_and_rate_limits(self):
-        self.check(python_command("django_site.py"))
+        self.check(RUNTIMES.python("django_site.py"))
 
     def test_flask_cache_and_sessions(self):
-        self.check(python_command("flask_site.py"))
+        self.check(RUNTIMES.python("flask_site.py"))
 
     def test_express_sessions(self):
-        self.check(node_command("express_site.mjs"))
+        self.check(RUNTIMES.node("express_site.mjs"))
 
     def test_a_rate_limiter_with_incr_and_expire(self):
-        self.check(python_command("rate_limiter.py"))
+        self.check(RUNTIMES.python("rate_limiter.py"))
+
+    def test_rate_limiter_flexible(self):
+        self.check(RUNTIMES.node("rate_limiter.mjs"))
 
 
 class LeaderDies(unittest.TestCase):
@@ -151,19 +88,19 @@ class LeaderDies(unittest.TestCase):
         self.assertGreater(client.ttl(f"{name}:0"), 0)
 
     def test_redis_py(self):
-        self.check("redis-py", python_command("failover.py"))
+        self.check("redis-py", RUNTIMES.python("failover.py"))
 
     def test_ioredis(self):
-        self.check("ioredis", node_command("failover.mjs"))
+        self.check("ioredis", RUNTIMES.node("failover.mjs"))
 
     def test_go_redis(self):
-        self.check("go-redis", go_command())
+        self.check("go-redis", RUNTIMES.go("failover"))
 
     def test_jedis(self):
-        self.check("jedis", java_command("Failover.java"))
+        self.check("jedis", RUNTIMES.java("Failover.java"))
 
     def test_socket_io_reaches_the_users_of_all_servers(self):
-        command = node_command("socket_io.mjs")
+        command = RUNTIMES.node("socket_io.mjs")
         cluster = Cluster(BUILD / "bin")
         self.addCleanup(cluster.stop)
         leader = cluster.leader()
@@ -253,13 +190,13 @@ class Jobs(unittest.TestCase):
         self.assertLessEqual(len(failed), 3)  # an election may outlast the wait of a command
 
     def test_rq(self):
-        self.check(python_command("rq_jobs.py"), held_max=1)
+        self.check(RUNTIMES.python("rq_jobs.py"), held_max=1)
 
     def test_arq(self):
-        self.check(python_command("arq_jobs.py", "requirements-arq.txt"), held_max=10)
+        self.check(RUNTIMES.python("arq_jobs.py", "requirements-arq.txt"), held_max=10)
 
     def test_a_consumer_group(self):
-        self.check(python_command("stream_jobs.py"), held_max=0)
+        self.check(RUNTIMES.python("stream_jobs.py"), held_max=0)
 
 
 if __name__ == "__main__":

@@ -9,6 +9,11 @@
       <artifactId>jedis</artifactId>
       <version>8.0.2</version>
     </dependency>
+    <dependency>
+      <groupId>org.redisson</groupId>
+      <artifactId>redisson</artifactId>
+      <version>4.9.0</version>
+    </dependency>
   </dependencies>
   <build>
     <plugins>
