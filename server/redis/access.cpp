@@ -1,10 +1,11 @@
 #include "server/redis/access.hpp"
 
-#include <cstddef>
-
+#include "kv/sha.hpp"
 #include "proa/base/host_port.hpp"
 
 namespace proa::server {
+
+Access Access::with_password(std::string_view password) { return {kv::sha256_of(password), false}; }
 
 std::string_view Access::refusal_of(std::string_view remote) const {
   if (!only_this_machine_ || is_loopback_address(remote)) return {};
@@ -14,15 +15,8 @@ std::string_view Access::refusal_of(std::string_view remote) const {
          "reach it may read and change the data.";
 }
 
-bool Access::accepts(std::string_view user, std::string_view password) const {
-  if (!needs_password()) return user == "default";
-  // Volatile, so that the compiler cannot end the loop at the first difference.
-  volatile std::size_t difference = password.size() ^ password_.size();
-  for (std::size_t at = 0; at < password.size(); ++at) {
-    const char expected = password_[at % password_.size()];
-    difference = difference | static_cast<unsigned char>(password[at] ^ expected);
-  }
-  return difference == 0 && user == "default";
+bool Access::unlocks_default_user_for(std::string_view remote) const {
+  return unlocks_default_user_ && is_loopback_address(remote);
 }
 
 }  // namespace proa::server

@@ -22,12 +22,11 @@ struct WithPassword : RedisServerTest {
   void SetUp() override { start({.access = Access::with_password("secret")}); }
 };
 
-TEST(Access, AcceptsOnlyTheWholePasswordOfTheDefaultUser) {
-  const Access access = Access::with_password("secret");
-  EXPECT_TRUE(access.accepts("default", "secret"));
-  EXPECT_FALSE(access.accepts("other", "secret"));
-  for (const char* wrong : {"", "secre", "Secret", "secreT", "secrets", "secretsecret"})
-    EXPECT_FALSE(access.accepts("default", wrong)) << wrong;
+TEST_F(WithPassword, OnlyTheWholePasswordOfTheDefaultUserIsAccepted) {
+  EXPECT_EQ(ask(connect(), "AUTH other secret\r\n"), kWrongPass);
+  for (const char* wrong : {"\"\"", "secre", "Secret", "secreT", "secrets", "secretsecret"})
+    EXPECT_EQ(ask(connect(), std::string{"AUTH "} + wrong + "\r\n"), kWrongPass) << wrong;
+  EXPECT_EQ(ask(connect(), "AUTH default secret\r\n"), "+OK\r\n");
 }
 
 TEST(Access, TakesEachFormOfLoopbackForThisMachine) {

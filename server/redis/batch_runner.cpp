@@ -5,6 +5,7 @@
 #include "server/redis/client_connection.hpp"
 #include "server/redis/counted_replies.hpp"
 #include "server/redis/error_text.hpp"
+#include "server/redis/users.hpp"
 
 namespace proa::server {
 
@@ -118,6 +119,7 @@ void BatchRunner::pass_answer() {
 void BatchRunner::pass_replies(kv::Replies replies) {
   using End = kv::Replies::End;
   if (replies.end == End::out_of_memory) return batch_.on_out_of_memory(part_);
+  if (replies.end == End::users_changed) return check_rights_again();
   if (replies.end == End::watched_changed ? !batch_.has_watched_keys()
                                           : !batch_.may_end_after(part_, replies.all.size())) {
     return pass_failure({.code = Errc::protocol_error,
@@ -131,6 +133,20 @@ void BatchRunner::pass_replies(kv::Replies replies) {
   if (part_.has_script) clock_.restart(session_.server->runtime->now());
   order_.begin(std::move(replies), part_);
   order_.go_on();
+}
+
+/// The store has run nothing of the part, because the users have changed since it was checked.
+void BatchRunner::check_rights_again() {
+  if (refusal_ != nullptr) return pass_failure(*refusal_);
+  state_ = State::awaits_turn;
+  Users& users = *session_.server->users;
+  users.catch_up([weak = session_.connection->weak_from_this(), this, &users,
+                  ticket = ticket_](const Result<void>& caught_up) {
+    const auto alive = weak.lock();
+    if (alive == nullptr || ticket != ticket_) return;
+    const Result<void> allowed = caught_up ? users.check_open_requests(session_) : caught_up;
+    allowed ? submit() : set_answer(fail(allowed.error()));
+  });
 }
 
 // go-redis sends a whole pipeline again if its first reply is CLUSTERDOWN or TRYAGAIN. A write of

@@ -55,6 +55,7 @@ class BatchRunner {
   void set_answer(Result<kv::Replies> answer);
   void stop_waiting();
   void pass_replies(kv::Replies replies);
+  void check_rights_again();
   void pass_failure(const Error& error);
   bool refuse_arrived(const Error& error);
   std::size_t written_bytes() const { return part_.is_entry ? part_.bytes : 0; }

@@ -26,17 +26,21 @@ BlockedClients::BlockedClients(ServerContext& server)
         attempt(waiter, is_recent ? Step::looks : Step::reads);
       }) {}
 
-void BlockedClients::start(std::uint64_t client, std::uint64_t origin, BlockingCommand command,
-                           ReplyDone done) {
-  const auto [place, is_new] =
-      waiters_.try_emplace(client, Waiter{.member = {.client = client, .arrival = ++last_number_},
-                                          .origin = origin,
-                                          .command = std::move(command),
-                                          .done = std::move(done),
-                                          .began_at = server_.runtime->now()});
+void BlockedClients::start(const Session& client, BlockingCommand command, ReplyDone done) {
+  const auto [place, is_new] = waiters_.try_emplace(
+      client.id, Waiter{.member = {.client = client.id, .arrival = ++last_number_},
+                        .origin = client.origin,
+                        .users_version = client.users_version,
+                        .command = std::move(command),
+                        .done = std::move(done),
+                        .began_at = server_.runtime->now()});
   PROA_ASSERT(is_new);
   Waiter& waiter = place->second;
   attempt(waiter, waiter.command.row->is_entry() ? Step::looks : Step::reads);
+}
+
+void BlockedClients::renew_rights(const Session& client) {
+  if (Waiter* const waiter = find(client.id)) waiter->users_version = client.users_version;
 }
 
 void BlockedClients::abandon(std::uint64_t client) {
@@ -76,7 +80,7 @@ void BlockedClients::attempt(Waiter& waiter, Step step) {
   const Instant now = server_.runtime->now();
   const Instant start = waiter.is_blocked ? now : waiter.failing_since.value_or(now);
   waiter.member.is_resting = false;
-  waiter.attempt_end = start + server_.options.answer_limit;
+  waiter.attempt_end = start + server_.answer_limit();
   set_timer(waiter, waiter.step_timer, waiter.attempt_end, &BlockedClients::on_overdue);
   send(waiter, step);
 }
@@ -92,7 +96,7 @@ void BlockedClients::send(Waiter& waiter, Step step) {
     if (found != nullptr && found->ticket == ticket) self->on_answer(*found, std::move(answer));
   };
   const BlockingCommand& command = waiter.command;
-  SharedBytes batch = command.encode(waiter.origin, waiter.typed_keys());
+  SharedBytes batch = command.encode(waiter.origin, waiter.users_version, waiter.typed_keys());
   const std::size_t commands = waiter.typed_keys().size() + 1;
   if (step == Step::writes) {
     return server_.replica->write({.batch = std::move(batch),
@@ -112,6 +116,9 @@ void BlockedClients::send(Waiter& waiter, Step step) {
 void BlockedClients::on_answer(Waiter& waiter, Result<kv::Replies> answer) {
   using End = kv::Replies::End;
   if (!answer) return on_failure(waiter, answer.error());
+  // The next attempt catches up, and Users then renews the rights or ends the command.
+  if (answer->end == End::users_changed)
+    return on_failure(waiter, refusal(Errc::busy, "the users have just changed; try again"));
   if (answer->end == End::needs_log && waiter.step != Step::writes) return on_something(waiter);
   if (answer->all.size() != waiter.typed_keys().size() + 1)
     return finish(waiter, kv::Replies{.end = answer->end});  // OOM, or an error of the leader
@@ -162,7 +169,7 @@ void BlockedClients::on_failure(Waiter& waiter, const Error& error) {
   if (!was_write) why.outcome = Outcome::not_executed;
   if (!asks_to_repeat(error_text_of_write(why))) return finish(waiter, fail(std::move(why)));
   if (end_if_asked(waiter)) return;
-  const Duration limit = server_.options.answer_limit;
+  const Duration limit = server_.answer_limit();
   if (!waiter.failing_since) waiter.failing_since = waiter.attempt_end - limit;
   const Instant next = server_.runtime->now() + kPauseAfterFailure;
   if (next >= *waiter.failing_since + (waiter.is_blocked ? kPatience : limit))

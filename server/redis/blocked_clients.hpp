@@ -17,6 +17,7 @@
 namespace proa::server {
 
 struct ServerContext;
+struct Session;
 
 /// Runs the blocking commands of this server's clients. An attempt first runs the command as a read
 /// of this server's store, and makes it an entry only if there is something to take.
@@ -38,7 +39,9 @@ class BlockedClients : public std::enable_shared_from_this<BlockedClients> {
   explicit BlockedClients(ServerContext& server);
 
   /// A client has at most one command. `done` runs once.
-  void start(std::uint64_t client, std::uint64_t origin, BlockingCommand command, ReplyDone done);
+  void start(const Session& client, BlockingCommand command, ReplyDone done);
+  /// Its command is also allowed by the users of Session::users_version.
+  void renew_rights(const Session& client);
   /// The client takes nothing more.
   void abandon(std::uint64_t client);
   /// `done` is told whether this has ended the command. It runs inside this call, unless
@@ -55,6 +58,7 @@ class BlockedClients : public std::enable_shared_from_this<BlockedClients> {
   struct Waiter {
     WaitingLines::Member member = {};
     std::uint64_t origin = 0;
+    std::uint64_t users_version = 0;
     BlockingCommand command = {};
     ReplyDone done = {};
     Instant began_at = {};

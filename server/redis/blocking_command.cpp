@@ -15,9 +15,9 @@ std::string_view reply_to_type_in(kv::Group group) {
 
 }  // namespace
 
-SharedBytes BlockingCommand::encode(std::uint64_t origin,
+SharedBytes BlockingCommand::encode(std::uint64_t origin, std::uint64_t users_version,
                                     std::span<const std::string> typed_keys) const {
-  kv::BatchWriter writer{origin};
+  kv::BatchWriter writer{origin, {}, {}, users_version};
   for (const std::string& key : typed_keys) {
     writer.add({.database = context.database, .joins_next = true},
                std::to_array<std::string_view>({"type", key}));

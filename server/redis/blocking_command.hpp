@@ -17,7 +17,8 @@ struct BlockingCommand {
   std::vector<std::string> args = {};
 
   /// A batch with TYPE for each of `typed_keys`, and then this command.
-  SharedBytes encode(std::uint64_t origin, std::span<const std::string> typed_keys) const;
+  SharedBytes encode(std::uint64_t origin, std::uint64_t users_version,
+                     std::span<const std::string> typed_keys) const;
   /// Removes the replies to TYPE from those to such a batch. True: a key has the command's type.
   bool take_types(kv::Replies& replies) const;
   /// See WaitingLines::join. `keys`: for how many the command waits.

@@ -54,7 +54,7 @@ LateReply run_blocking(Session& session, BlockingCommand command) {
   BlockedClients& blocked = *session.server->blocked;
   return {.start =
               [&blocked, &session, command = std::move(command)](ReplyDone done) mutable {
-                blocked.start(session.id, session.origin, std::move(command), std::move(done));
+                blocked.start(session, std::move(command), std::move(done));
               },
           .abandon = [&blocked, client = session.id] { blocked.abandon(client); }};
 }

@@ -80,7 +80,7 @@ bool ClientBatch::is_fast(const Part& part) const {
 
 SharedBytes ClientBatch::encode(const Part& part, const Session& session) const {
   const std::string_view user = part.has_script ? session.user_name : std::string_view{};
-  kv::BatchWriter writer{session.origin, watched_.views(), user};
+  kv::BatchWriter writer{session.origin, watched_.views(), user, session.users_version};
   for (const BatchedRequest& request : open().first(part.requests)) {
     if (request.lacks_memory) continue;
     std::size_t left = request.replies;

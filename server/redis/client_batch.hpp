@@ -96,6 +96,7 @@ class ClientBatch {
   /// Later parts, also of later batches, take more slow reads while the replies are short.
   void on_answered(const Part& part, std::size_t reply_bytes);
 
+  std::span<const BatchedRequest> open() const { return std::span{requests_}.subspan(next_); }
   const BatchedRequest& front() const { return requests_[next_]; }  ///< the first open request
   std::span<const HeldCommands::Step> steps_of(const BatchedRequest& request) const {
     return commands_.steps().subspan(request.first, request.commands);
@@ -113,7 +114,6 @@ class ClientBatch {
   static constexpr std::size_t kFewSlowReads = 16;
 
   void add_request(BatchedRequest request);
-  std::span<const BatchedRequest> open() const { return std::span{requests_}.subspan(next_); }
 
   HeldCommands commands_ = {};
   std::vector<BatchedRequest> requests_ = {};

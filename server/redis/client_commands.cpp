@@ -9,6 +9,7 @@
 #include "server/redis/client_name.hpp"
 #include "server/redis/error_text.hpp"
 #include "server/redis/server_command.hpp"
+#include "server/redis/users.hpp"
 
 namespace proa::server {
 namespace {
@@ -37,6 +38,7 @@ struct KillFilter {
   std::optional<std::string_view> address = {};
   std::optional<std::string_view> local_address = {};
   std::optional<std::string_view> type = {};
+  std::optional<std::string_view> user = {};
   std::int64_t seconds_min = 0;  ///< of its age
   bool skips_me = true;
 
@@ -45,7 +47,7 @@ struct KillFilter {
     return age / std::chrono::seconds{1} >= seconds_min && (!type || has_type(client, *type)) &&
            (!id || client.id == *id) && (!address || client.remote == *address) &&
            (!local_address || client.server->address == *local_address) &&
-           !(skips_me && client.id == me.id);
+           (!user || client.user_name == *user) && !(skips_me && client.id == me.id);
   }
 };
 
@@ -68,9 +70,7 @@ std::string take_kill_option(std::string_view name, std::string_view value, Kill
   } else if (equal_ignoring_case(name, "LADDR")) {
     into.local_address = value;
   } else if (equal_ignoring_case(name, "USER")) {
-    if (value != "default") {
-      return "ERR No such user '" + shown(value) + "'";
-    }
+    into.user = value;
   } else if (equal_ignoring_case(name, "SKIPME") &&
              (equal_ignoring_case(value, "yes") || equal_ignoring_case(value, "no"))) {
     into.skips_me = equal_ignoring_case(value, "yes");
@@ -155,6 +155,8 @@ void client_kill(Session& session, kv::Args args) {
     const std::string error = take_kill_option(options[at], options[at + 1], filter);
     if (!error.empty()) return session.writer().error(error);
   }
+  if (filter.user && session.server->users->find(*filter.user) == nullptr)
+    return session.writer().error("ERR No such user '" + shown(*filter.user) + "'");
   session.writer().integer(kill(session, filter));
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/redis/users.hpp"
 #include "server/replica/memory_budget.hpp"
 
 namespace proa::server {
@@ -109,7 +110,9 @@ void ClientConnection::form_batch() {
   is_paused_ = false;
   needs_bytes_ = !reader_.has_request() && unread_bytes() == 0;
   if (is_finishing_ || (needs_bytes_ && !reader_.has_ended() && !reader_.discards())) return;
+  if (session_.awaits_users) return;
   ServerContext& server = *session_.server;
+  session_.users_version = server.users->version();
   memory_.count();
   server.memory.check(*server.replica, server.runtime->now());
   step_bytes_ = unread_bytes();  // a pipeline waits as a whole, so that it stays one batch

@@ -61,6 +61,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
 
   Session& session() { return session_; }
   const Session& session() const { return session_; }
+  const ClientBatch& batch() const { return batch_; }
   std::size_t unread_bytes() const { return reader_.unread_bytes(); }
   std::size_t unsent_bytes() const { return outbox_.bytes() + order_.pushed_bytes(); }
   std::size_t request_bytes() const { return batch_.request_bytes(); }  ///< of open ones

@@ -6,11 +6,6 @@
 
 namespace proa::server {
 
-Duration ClientDeadline::limit() const {
-  const ServerContext& server = *session_.server;
-  return server.options.answer_limit + raised_script_time(*server.replica->settings());
-}
-
 /// Nothing: no request waits, or the oldest one waits for the client, has no limit, or ends anyway.
 std::optional<Duration> ClientDeadline::time_waited() const {
   const bool has_batch = batch_.has_open_requests();
@@ -30,7 +25,7 @@ void ClientDeadline::watch() {
   const std::optional<Duration> waited = time_waited();
   if (!waited) return;
   has_timer_ = true;
-  const Duration left = limit() - *waited;
+  const Duration left = session_.server->answer_limit() - *waited;
   session_.connection->if_open_after(std::clamp(left, Duration{}, AnswerClock::kHeld),
                                      [this] { check(); });
 }
@@ -40,7 +35,7 @@ void ClientDeadline::check() {
   has_timer_ = false;
   clock_.limit_to(server.runtime->now());
   if (drop_if_reset()) return;
-  if (time_waited() < limit()) return watch();
+  if (time_waited() < server.answer_limit()) return watch();
   ClientConnection& connection = *session_.connection;
   const Error why = connection.awaits_pause_end() && !batch_.has_open_requests()
                         ? refusal(Errc::deadline, "CLIENT PAUSE holds this command")

@@ -28,7 +28,6 @@ class ClientDeadline {
   bool drop_if_reset();
 
  private:
-  Duration limit() const;
   std::optional<Duration> time_waited() const;
   void check();
 

@@ -75,7 +75,7 @@ std::string describe(const ClientConnection& client) {
   fields.add("tot-mem", client.memory());
   fields.add("events", client.unsent_bytes() > 0 ? "rw" : "r");
   fields.add("cmd", session.last_command.empty() ? "NULL" : session.last_command);
-  fields.add("user", "default");
+  fields.add("user", session.user_name);
   const Tracking::Client* const tracker = session.server->tracking->find(session);
   fields.add("redir", tracker == nullptr ? "-1" : std::to_string(tracker->options.redirect));
   fields.add("resp", static_cast<std::int64_t>(session.protocol));

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "kv/pattern.hpp"
+#include "kv/users/categories.hpp"
 #include "proa/base/detail/ascii.hpp"
 #include "server/redis/command_description.hpp"
 #include "server/redis/server_command.hpp"
@@ -43,9 +44,8 @@ bool passes(const kv::Command& row, std::string_view kind, std::string_view valu
   if (equal_ignoring_case(kind, "PATTERN"))
     return value.size() <= kPatternBytesMax && kv::matches(to_lower(value), row.name);
   if (equal_ignoring_case(kind, "MODULE")) return false;
-  return std::ranges::any_of(access_categories_of(row), [&](std::string_view category) {
-    return equal_ignoring_case(value, category.substr(1));
-  });
+  return value.size() <= kPatternBytesMax &&
+         (kv::categories_of(row) & kv::category_named(to_lower(value))) != 0;
 }
 
 void command_info(Session& session, kv::Args args) {
@@ -106,12 +106,13 @@ void command_getkeys(Session& session, kv::Args args) {
     return out.error("ERR Invalid number of arguments specified for command");
   std::vector<std::size_t> positions;
   chosen.row->find_keys(request, positions);
-  if (positions.empty()) return out.error("ERR Invalid arguments specified for command");
+  if (positions.empty() && !kv::runs_a_script(*chosen.row))
+    return out.error("ERR Invalid arguments specified for command");
   out.array(positions.size());
   for (std::size_t i = 0; i < positions.size(); ++i) {
     if (with_flags) out.array(2);
     out.bulk(request[positions[i]]);
-    if (with_flags) write_key_access(out, *chosen.row, i);
+    if (with_flags) write_key_access(out, *chosen.row, request, i);
   }
 }
 

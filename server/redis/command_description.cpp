@@ -2,12 +2,18 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <initializer_list>
 #include <ranges>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "kv/commands/syntax.hpp"
+#include "kv/users/categories.hpp"
+#include "kv/users/key_access.hpp"
 #include "server/redis/server_command.hpp"
 
 namespace proa::server {
@@ -37,15 +43,6 @@ constexpr auto kGroupNames = std::to_array<std::string_view>(
     {"generic", "string", "list", "set", "sorted-set", "hash", "stream", "bitmap", "hyperloglog",
      "geo", "pubsub", "transactions", "connection", "server", "scripting", "cluster", "sentinel"});
 static_assert(kGroupNames.size() == std::to_underlying(kv::Group::sentinel) + 1);
-
-/// The categories of access that do not follow from the row.
-constexpr auto kSpecialCategories = std::to_array<std::pair<std::string_view, std::string_view>>(
-    {{"lastsave", "@admin @fast @dangerous"},
-     {"role", "@admin @fast @dangerous"},
-     {"sort", "@write @set @sortedset @list @slow @dangerous"},
-     {"sort_ro", "@read @set @sortedset @list @slow @dangerous"},
-     {"wait", "@slow @blocking @connection"},
-     {"waitaof", "@slow @blocking @connection"}});
 
 /// A key spec of kv::KeyPlaces::find, so that clients of a cluster can find these keys themselves.
 struct KeysAfterWord {
@@ -79,10 +76,18 @@ void write_simple_set(kv::ReplyWriter& out, const Words& words) {
 Words flag_names_of(const kv::Command& row) {
   Words names;
   for (const auto& [flag, name] : kFlagNames) {
+    if (flag == kv::kNoMulti && kv::runs_a_script(row)) names.emplace_back("no_mandatory_keys");
     if (row.has(flag)) names.push_back(name);
   }
   if (row.keys.count_at > 0 || row.keys.find != nullptr) names.emplace_back("movablekeys");
   return names;
+}
+
+void write_categories(kv::ReplyWriter& out, const kv::Command& row) {
+  const kv::Categories categories = kv::categories_of(row);
+  out.set(static_cast<std::size_t>(std::popcount(categories)));
+  for (const std::string_view name : kv::kCategoryNames)
+    if ((kv::category_named(name) & categories) != 0) out.simple("@" + std::string{name});
 }
 
 /// So many of the first key specs are for the range of kv::KeyPlaces. Each but the last has one
@@ -203,50 +208,9 @@ class ArgumentWriter {
 
 }  // namespace
 
-Words access_categories_of(const kv::Command& row) {
-  using enum kv::Group;
-  const bool is_container = row.run == nullptr && row.flags == 0 && !row.name.contains('|');
-  if (is_container) return {"@slow"};
-  for (const auto& [name, categories] : kSpecialCategories) {
-    if (name == row.name) return split_text(categories, " ");
-  }
-  const bool uses_keyspace =
-      row.group == generic ||
-      (row.group == server && row.has(kv::kWrite | kv::kReadOnly) && row.keys.first == 0);
-  const std::initializer_list<std::pair<bool, std::string_view>> all{
-      {uses_keyspace, "@keyspace"},
-      {row.has(kv::kReadOnly), "@read"},
-      {row.has(kv::kWrite), "@write"},
-      {row.group == set, "@set"},
-      {row.group == sorted_set, "@sortedset"},
-      {row.group == list, "@list"},
-      {row.group == hash, "@hash"},
-      {row.group == string, "@string"},
-      {row.group == bitmap, "@bitmap"},
-      {row.group == hyperloglog, "@hyperloglog"},
-      {row.group == geo, "@geo"},
-      {row.group == stream, "@stream"},
-      {row.has(kv::kPubSub), "@pubsub"},
-      {row.has(kv::kAdmin), "@admin"},
-      {row.has(kv::kFast), "@fast"},
-      {!row.has(kv::kFast), "@slow"},
-      {row.has(kv::kBlocking), "@blocking"},
-      {row.has(kv::kAdmin | kv::kDangerous), "@dangerous"},
-      {row.group == connection || row.name.starts_with("command"), "@connection"},
-      {row.group == transactions, "@transaction"}};
-  Words categories;
-  for (const auto& [holds, name] : all) {
-    if (holds) categories.push_back(name);
-  }
-  return categories;
-}
-
-void write_key_access(kv::ReplyWriter& out, const kv::Command& row, std::size_t key) {
-  const Words uses = split_text(row.access, "; ");
-  if (uses.empty()) return out.set(0);
-  const bool is_found = row.keys.find != nullptr && key > 0;
-  write_simple_set(out,
-                   split_text(is_found ? uses.back() : uses[std::min(key, uses.size() - 1)], " "));
+void write_key_access(kv::ReplyWriter& out, const kv::Command& row, kv::Args args,
+                      std::size_t key) {
+  write_simple_set(out, split_text(kv::access_to_key(row, args, key), " "));
 }
 
 void write_command_info(kv::ReplyWriter& out, const kv::Command& row) {
@@ -257,7 +221,7 @@ void write_command_info(kv::ReplyWriter& out, const kv::Command& row) {
   out.integer(row.keys.first);
   out.integer(row.keys.last);
   out.integer(row.keys.step);
-  write_simple_set(out, access_categories_of(row));
+  write_categories(out, row);
   const Words tips = split_text(row.tips, " ");
   out.set(tips.size());
   for (const std::string_view tip : tips)

@@ -8,18 +8,15 @@
 #include "proa/base/detail/ascii.hpp"
 #include "server/redis/client_name.hpp"
 #include "server/redis/error_text.hpp"
+#include "server/redis/login.hpp"
 #include "server/redis/server_command.hpp"
 #include "server/redis/session.hpp"
+#include "server/redis/users.hpp"
 
 namespace proa::server {
 namespace {
 
-const char* role_word(const ReplicaStatus& status) {
-  return status.role == Role::leader ? "master" : "replica";
-}
-
 void answer_hello(Session& session) {
-  const ReplicaStatus status = session.server->replica->status();
   kv::ReplyWriter out = session.writer();
   out.map(7);
   out.bulk("server");
@@ -33,13 +30,10 @@ void answer_hello(Session& session) {
   out.bulk("mode");
   out.bulk("standalone");
   out.bulk("role");
-  out.bulk(role_word(status));
+  out.bulk("master");  // every server takes writes
   out.bulk("modules");
   out.array(0);
 }
-
-constexpr const char* kWrongPassword =
-    "WRONGPASS invalid username-password pair or user is disabled.";
 
 struct HelloOptions {
   std::optional<kv::Protocol> protocol = {};
@@ -68,28 +62,17 @@ std::string check_hello(const Session& session, kv::Args args, HelloOptions& int
       return "ERR Syntax error in HELLO option '" + shown(args[at]) + "'";
     }
   }
-  if (!into.login.empty())
-    return session.server->options.access.accepts(into.login[0], into.login[1]) ? ""
-                                                                                : kWrongPassword;
-  if (!session.needs_login) return {};
+  if (!into.login.empty() || !session.needs_login) return {};
   return "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
          "<proto> AUTH <user> <pass> option can be used to authenticate the client and select the "
          "RESP protocol version at the same time";
 }
 
-/// After a wrong password, a client that has logged in before stays so.
 void auth(Session& session, kv::Args args) {
   if (args.size() > 3) return session.writer().syntax_error();
-  if (args.size() == 2 && !session.server->options.access.needs_password()) {
-    return session.writer().error(
-        "ERR AUTH <password> called without any password configured for the default user. Are you "
-        "sure your configuration is correct?");
-  }
-  const std::string_view user = args.size() == 3 ? args[1] : "default";
-  if (!session.server->options.access.accepts(user, args.back()))
-    return session.writer().error(kWrongPassword);
-  session.needs_login = false;
-  session.writer().ok();
+  Credentials credentials{.password = args.back()};
+  if (args.size() == 3) credentials.user = args[1];
+  log_in(session, credentials, [](Session& client) { client.writer().ok(); });
 }
 
 void echo(Session& session, kv::Args args) { session.writer().bulk(args[1]); }
@@ -113,7 +96,7 @@ void quit(Session& session, kv::Args) {
 
 void reset(Session& session, kv::Args) {
   session.protocol = kv::Protocol::resp2;
-  session.needs_login = session.server->options.access.needs_password();
+  session.server->users->begin_as_default(session);
   session.name.clear();
   session.database = 0;
   session.end_transaction();
@@ -135,10 +118,14 @@ void hello(Session& session, kv::Args args) {
   HelloOptions options;
   if (const std::string error = check_hello(session, args, options); !error.empty())
     return session.writer().error(error);
-  session.needs_login = false;
-  if (options.name) session.name = *options.name;
-  session.protocol = options.protocol.value_or(session.protocol);
-  answer_hello(session);
+  auto greet = [name = std::optional<std::string>{options.name},
+                protocol = options.protocol](Session& client) {
+    if (name) client.name = *name;
+    client.protocol = protocol.value_or(client.protocol);
+    answer_hello(client);
+  };
+  if (options.login.empty()) return greet(session);
+  log_in(session, {.user = options.login[0], .password = options.login[1]}, std::move(greet));
 }
 
 constexpr auto kConnectionCommands = std::to_array<ServerCommand>({
@@ -149,7 +136,8 @@ constexpr auto kConnectionCommands = std::to_array<ServerCommand>({
       .since = "1.0.0",
       .syntax = "username? password",
       .summary = "Authenticates the connection."},
-     auth},
+     auth,
+     kAlone},
     {{.name = "echo",
       .arity = 2,
       .flags = kAnyTime | kv::kFast,
@@ -166,7 +154,8 @@ constexpr auto kConnectionCommands = std::to_array<ServerCommand>({
       .syntax = "arguments?(protover:integer auth=AUTH?(username password) "
                 "clientname:string=SETNAME?)",
       .summary = "Chooses the protocol of the connection."},
-     hello},
+     hello,
+     kAlone},
     {{.name = "ping",
       .arity = -1,
       .flags = kv::kFast,
@@ -209,7 +198,11 @@ std::span<const ServerCommand> connection_commands() { return kConnectionCommand
 
 std::optional<kv::Protocol> protocol_chosen_by(const Session& session, kv::Args hello) {
   HelloOptions options;
-  return check_hello(session, hello, options).empty() ? options.protocol : std::nullopt;
+  if (!check_hello(session, hello, options).empty()) return std::nullopt;
+  if (options.login.empty()) return options.protocol;
+  const bool is_right =
+      logs_in_at_once(session, {.user = options.login[0], .password = options.login[1]});
+  return is_right ? options.protocol : std::nullopt;
 }
 
 }  // namespace proa::server

@@ -2,12 +2,15 @@
 
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "kv/limits.hpp"
+#include "kv/users/logged_setuser.hpp"
 #include "proa/base/detail/ascii.hpp"
 #include "server/redis/blocking_commands.hpp"
 #include "server/redis/config_commands.hpp"
 #include "server/redis/error_text.hpp"
+#include "server/redis/users.hpp"
 #include "server/replica/memory_budget.hpp"
 
 namespace proa::server {
@@ -17,6 +20,11 @@ namespace {
 /// Such a request begins with POST or soon has the line `Host:`.
 bool is_http(std::string_view word) {
   return equal_ignoring_case(word, "POST") || equal_ignoring_case(word, "Host:");
+}
+
+/// Then the checks of later requests depend on it.
+bool may_change_users_or_settings(kv::Flags flags) {
+  return (flags & kv::kAdmin) != 0 && (flags & kv::kLogged) != 0;
 }
 }  // namespace
 
@@ -37,7 +45,7 @@ Dispatcher::Outcome Dispatcher::handle(const resp::Request& request, const Chose
     if (!fits_batch(request, chosen)) return Outcome::needs_next_batch;
     if (!ignores_pause && is_paused(chosen)) return Outcome::paused;
     session_.last_command = chosen.row->name;
-    is_queued(chosen) ? queue(request, *chosen.row) : run_and_show(request, chosen);
+    chosen.row == setuser_ ? accept_setuser(request, chosen) : accept(request, chosen);
   }
   session_.advance_reply_mode();
   return Outcome::handled;
@@ -65,8 +73,11 @@ std::size_t Dispatcher::queued_bytes_of(const ChosenCommand& chosen) const {
 std::string Dispatcher::refusal_of(const ChosenCommand& chosen, kv::Args args) const {
   if (!chosen.error.empty()) return chosen.error;
   const kv::Command& row = *chosen.row;
-  if (session_.needs_login && !row.has(kv::kNoAuth)) return "NOAUTH Authentication required.";
+  if (session_.needs_login && !row.has(kv::kNoAuth)) return kNeedsLogin;
   if (row.has(kv::kNoMulti) && is_queued(chosen)) return kNotInTransaction;
+  if (!session_.may_do_everything) {
+    if (std::string why = refusal_by_rights(chosen, args); !why.empty()) return why;
+  }
   if (lacks_memory(chosen)) return kOutOfMemory;
   if (session_.takes_only_subscriptions() && !chosen.has(kWhileSubscribed)) {
     return "ERR Can't execute '" + std::string{row.name} +
@@ -74,6 +85,17 @@ std::string Dispatcher::refusal_of(const ChosenCommand& chosen, kv::Args args) c
            "context";
   }
   return &row == config_set_ ? refusal_of_config_set(*session_.server, args) : std::string{};
+}
+
+/// The rights may have changed since the commands of a transaction were queued.
+std::string Dispatcher::refusal_by_rights(const ChosenCommand& chosen, kv::Args args) const {
+  Users& users = *session_.server->users;
+  std::string why = users.refusal_of(session_, *chosen.row, args);
+  if (!executes(chosen)) return why;
+  const HeldCommands& queued = session_.transaction->commands;
+  for (auto step = queued.steps().begin(); why.empty() && step != queued.steps().end(); ++step)
+    why = users.refusal_of(session_, *step->command, queued.args_of(*step));
+  return why;
 }
 
 /// The leader decides on a command behind a write that may free memory. A transaction that only
@@ -128,6 +150,27 @@ void Dispatcher::pass_reply() {
   clear_for_reuse(session_.reply.text);
 }
 
+void Dispatcher::accept(const resp::Request& request, const ChosenCommand& chosen) {
+  is_queued(chosen) ? queue(request, *chosen.row) : run_and_show(request, chosen);
+}
+
+/// No password goes further than this.
+void Dispatcher::accept_setuser(const resp::Request& request, const ChosenCommand& chosen) {
+  struct Logged {
+    std::vector<std::string> words = {};
+    std::vector<std::string_view> args = {};
+  };
+  auto words = kv::logged_setuser(request.arguments, all_commands(),
+                                  session_.server->options.access.password_hash());
+  if (!words) return refuse(request, chosen.row, words.error().detail);
+  const auto logged = std::make_shared<Logged>(*std::move(words));
+  logged->args.assign(logged->words.begin(), logged->words.end());
+  std::size_t bytes = request.bytes;
+  for (const std::string_view argument : logged->args)
+    bytes += argument.size();
+  accept({.bytes = bytes, .arguments = logged->args, .owner = logged}, chosen);
+}
+
 void Dispatcher::run_and_show(const resp::Request& request, const ChosenCommand& chosen) {
   run(request, chosen);
   session_.server->monitors->show(session_, *chosen.row, request.arguments, session_.database);
@@ -139,6 +182,7 @@ void Dispatcher::run(const resp::Request& request, const ChosenCommand& chosen) 
   if (chosen.own != nullptr) return run_own(request, chosen);
   if (&row == watch_) return watch(request);
   add(request, row, BatchedRequest::Kind::command);
+  if (may_change_users_or_settings(row.flags)) batch_.seal();
   if (!row.has(kv::kBlocking)) return;
   batch_.seal();
   batch_.set_late_reply(std::make_unique<LateReply>(
@@ -152,7 +196,7 @@ void Dispatcher::run_own(const resp::Request& request, const ChosenCommand& chos
   if (session_.later == nullptr) return pass_reply();
   PROA_ASSERT(chosen.has(kAlone));
   batch_.add(batched(request, BatchedRequest::Kind::command), *chosen.row, session_.context(),
-             request.arguments, reader_.owner());
+             request.arguments, owner_of(request));
   batch_.seal();
   batch_.set_late_reply(std::move(session_.later));
 }
@@ -166,7 +210,7 @@ void Dispatcher::queue(const resp::Request& request, const kv::Command& row) {
   transaction.flags |= row.flags;
   if (!transaction.has_error) {
     transaction.bytes += request.bytes;
-    transaction.commands.add(row, transaction.context, request.arguments, reader_.owner());
+    transaction.commands.add(row, transaction.context, request.arguments, owner_of(request));
   }
   kv::Context& next = transaction.context;
   if (&row == select_) next.database = database_named(request.arguments[1]).value_or(next.database);
@@ -189,6 +233,7 @@ void Dispatcher::execute(const resp::Request& request) {
   BatchedRequest exec = batched(request, BatchedRequest::Kind::transaction);
   exec.bytes += session_.transaction->bytes + session_.watched.bytes();
   batch_.add(exec, commands, std::exchange(session_.watched, {}));
+  if (may_change_users_or_settings(session_.transaction->flags)) batch_.seal();
   session_.transaction.reset();
 }
 
@@ -215,7 +260,11 @@ void Dispatcher::add(const resp::Request& request, const kv::Command& row,
   const kv::Context context = session_.context();
   for (const auto& observer : session_.server->observers)
     observer->on_submit(session_, row, request.arguments, context);
-  batch_.add(batched(request, kind), row, context, request.arguments, reader_.owner());
+  batch_.add(batched(request, kind), row, context, request.arguments, owner_of(request));
+}
+
+const HeldCommands::Owner& Dispatcher::owner_of(const resp::Request& request) const {
+  return request.owner != nullptr ? request.owner : reader_.owner();
 }
 
 BatchedRequest Dispatcher::batched(const resp::Request& request, BatchedRequest::Kind kind) const {

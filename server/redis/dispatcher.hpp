@@ -36,11 +36,14 @@ class Dispatcher {
   bool executes(const ChosenCommand& chosen) const;
   kv::Flags flags_of(const ChosenCommand& chosen) const;
   std::string refusal_of(const ChosenCommand& chosen, kv::Args args) const;
+  std::string refusal_by_rights(const ChosenCommand& chosen, kv::Args args) const;
   bool lacks_memory(const ChosenCommand& chosen) const;
   bool is_paused(const ChosenCommand& chosen) const;
   bool fits_batch(const resp::Request& request, const ChosenCommand& chosen) const;
 
   void refuse(const resp::Request& request, const kv::Command* row, std::string_view error);
+  void accept(const resp::Request& request, const ChosenCommand& chosen);
+  void accept_setuser(const resp::Request& request, const ChosenCommand& chosen);
   void run_and_show(const resp::Request& request, const ChosenCommand& chosen);
   void run(const resp::Request& request, const ChosenCommand& chosen);
   void run_own(const resp::Request& request, const ChosenCommand& chosen);
@@ -49,6 +52,7 @@ class Dispatcher {
   void watch(const resp::Request& request);
   void add(const resp::Request& request, const kv::Command& row, BatchedRequest::Kind kind);
   BatchedRequest batched(const resp::Request& request, BatchedRequest::Kind kind) const;
+  const HeldCommands::Owner& owner_of(const resp::Request& request) const;
   void pass_reply();
 
   Session& session_;
@@ -58,6 +62,7 @@ class Dispatcher {
   const kv::Command* exec_ = all_commands().find("exec");
   const kv::Command* hello_ = all_commands().find("hello");
   const kv::Command* select_ = all_commands().find("select");
+  const kv::Command* setuser_ = all_commands().find("acl|setuser");
   const kv::Command* watch_ = all_commands().find("watch");
 };
 

@@ -17,6 +17,8 @@ std::string text_of_refusal(const Error& error) {
     case Errc::leadership_lost:
     case Errc::deadline:
       return "TRYAGAIN not executed: " + detail;
+    case kRightsHaveChanged:
+      return detail;
     case Errc::command_too_large:
     case Errc::invalid_config:
       return "ERR " + detail;

@@ -10,6 +10,10 @@ namespace proa::server {
 
 inline constexpr const char* kSyntaxError = "ERR syntax error";
 inline constexpr const char* kNotInTransaction = "ERR Command not allowed inside a transaction";
+inline constexpr const char* kNeedsLogin = "NOAUTH Authentication required.";
+
+/// For requests that the rights of their client no longer allow. The detail is the whole reply.
+inline constexpr Errc kRightsHaveChanged = Errc::configuration_changed;
 
 /// The beginning of what a client sent, for an error text.
 inline constexpr std::size_t kShownBytesMax = 128;

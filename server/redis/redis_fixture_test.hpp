@@ -57,6 +57,9 @@ class FakeReplica final : public Replica {
   }
   void set_interest(kv::Interest interest) override { store.set_interest(interest); }
   std::shared_ptr<const kv::Settings> settings() const override { return store.settings(); }
+  std::shared_ptr<const kv::Hash> users() const override {
+    return outdated_users != nullptr ? outdated_users : store.users();
+  }
   ReplicaStatus status() const override {
     on_status();
     return now;
@@ -113,6 +116,7 @@ class FakeReplica final : public Replica {
   std::uint64_t executed() const { return store.figures().commands; }
 
   kv::Store store;
+  std::shared_ptr<const kv::Hash> outdated_users = {};  ///< instead of those of the store
   std::uint64_t index = 0;
   bool holds_writes = false;  ///< they have not left this server
   std::size_t read_reply_bytes = std::size_t{1} << 20;

@@ -6,8 +6,10 @@
 
 #include "server/redis/blocked_clients.hpp"
 #include "server/redis/client_connection.hpp"
+#include "server/redis/discovery.hpp"
 #include "server/redis/subscriptions.hpp"
 #include "server/redis/tracking.hpp"
+#include "server/redis/users.hpp"
 
 namespace proa::server {
 
@@ -29,11 +31,13 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     context_->started_at = context_->runtime->now();
     context_->saves.last_time = context_->runtime->wall_clock().unix_seconds;
     context_->events.start(*context_->replica);
+    start_users();
     context_->observers.push_back(context_->monitors);
     context_->blocked = std::make_shared<BlockedClients>(*context_);
     context_->events.listen(
         [&blocked = *context_->blocked](const kv::Events& events) { blocked.on_events(events); });
     start_pushes();
+    context_->discovery = Discovery::start(*context_);
     end_idle_clients(context_->started_at);
     return streams_->listen([weak = weak_from_this()](std::unique_ptr<Stream> stream) {
       if (const auto self = weak.lock()) self->accept(std::move(stream));
@@ -53,6 +57,7 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
     const std::shared_ptr<Replica> before = std::exchange(context_->replica, std::move(replica));
     before->hand_over(*context_->replica);
     if (context_->subscriptions != nullptr) context_->subscriptions->on_new_replica();
+    if (context_->users != nullptr) context_->users->refresh();
   }
 
   void close() {
@@ -66,6 +71,16 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
   ServerAddress address() const { return streams_->local_address(); }
 
  private:
+  /// Its listener is the first, so that no client gets an event by rights that it has lost.
+  void start_users() {
+    context_->users = std::make_shared<Users>(*context_);
+    context_->users->refresh();
+    context_->observers.push_back(context_->users);
+    context_->events.listen([&users = *context_->users](const kv::Events& events) {
+      if (events.changes_users || events.has_gap) users.refresh();
+    });
+  }
+
   void start_pushes() {
     ServerContext& server = *context_;
     server.tracking = std::make_shared<Tracking>(server);
@@ -89,9 +104,9 @@ class RedisServer::Inner : public std::enable_shared_from_this<RedisServer::Inne
                                                    .id = id,
                                                    .remote = std::move(remote),
                                                    .began_at = now,
-                                                   .active_at = now,
-                                                   .needs_login = access.needs_password()},
+                                                   .active_at = now},
                                            std::move(stream), [this, id] { on_closed(id); });
+    context_->users->begin_as_default(connection->session());
     context_->clients.emplace(id, connection);
     const std::string& address = connection->session().remote;
     if (const std::string_view why = access.refusal_of(address); !why.empty()) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "kv/redis_version.hpp"
 #include "proa/base/host_port.hpp"
 #include "proa/base/logger.hpp"
 #include "proa/port/runtime.hpp"
@@ -25,11 +26,12 @@ namespace proa::server {
 
 class BlockedClients;
 class ClientConnection;
+class Discovery;
 class Subscriptions;
 class Tracking;
+class Users;
 
-/// The version of Redis whose commands this server has. Libraries choose commands by it.
-inline constexpr std::string_view kRedisVersion = "8.8.0";
+using kv::kRedisVersion;
 
 /// Splits host:port. Returns an empty host and port 0 for an empty or malformed address.
 inline HostPort parts_of(const std::string& address) {
@@ -82,9 +84,15 @@ struct ServerContext {
   std::shared_ptr<BlockedClients> blocked = {};
   std::shared_ptr<Subscriptions> subscriptions = {};
   std::shared_ptr<Tracking> tracking = {};
+  std::shared_ptr<Discovery> discovery = {};
+  std::shared_ptr<Users> users = {};
   std::shared_ptr<Monitors> monitors = std::make_shared<Monitors>();
   SlowLog slow_log = {};
 
+  /// A request may wait for a script, so a raised limit for scripts raises this one.
+  Duration answer_limit() const {
+    return options.answer_limit + raised_script_time(*replica->settings());
+  }
   bool knows_leader() const { return replica->leads() || replica->status().leader; }
   void log(LogLevel level, const std::string& text) const {
     if (options.logger->enabled(level)) options.logger->log(level, text);

@@ -10,6 +10,10 @@
 #include "server/redis/server_context.hpp"
 #include "server/redis/transaction.hpp"
 
+namespace proa::kv {
+struct User;
+}
+
 namespace proa::server {
 
 /// Whether replies are sent; CLIENT REPLY.
@@ -34,6 +38,13 @@ inline kv::Replies one_reply(std::string encoded) {
   return replies;
 }
 
+/// How a client has got its user.
+struct Login {
+  std::string password_hash = {};  ///< empty: it has given no password
+  /// By users that were not outdated. The client then stays logged in when passwords change.
+  bool is_confirmed = false;
+};
+
 /// The state of a connection that the server's commands read and change. Threads: the loop.
 struct Session {
   std::shared_ptr<ServerContext> server = {};
@@ -44,6 +55,11 @@ struct Session {
   Instant active_at = {};    ///< when bytes were last received or sent
   bool needs_login = false;  ///< by AUTH or HELLO
   std::string user_name = "default";
+  std::shared_ptr<const kv::User> user = {};
+  bool may_do_everything = false;  ///< of `user`
+  Login login = {};
+  std::uint64_t users_version = 0;  ///< that the open requests are checked with; see Users
+  bool awaits_users = false;        ///< it has changed them, and this server may lack that
   kv::Protocol protocol = kv::Protocol::resp2;
   std::uint8_t database = 0;
   std::uint64_t origin = 0;  ///< see kv::Batch::origin

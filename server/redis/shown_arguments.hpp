@@ -14,6 +14,8 @@ namespace proa::server {
 inline bool is_secret(const kv::Command& row, kv::Args args, std::size_t at) {
   if (at == 0) return false;
   if (row.name == "auth") return true;
+  if (row.name == "acl|setuser") return at > 1;
+  if (row.name == "acl|dryrun") return at > 3;
   if (row.name == "hello") {
     return equal_ignoring_case(args[at - 1], "auth") ||
            (at > 1 && equal_ignoring_case(args[at - 2], "auth"));

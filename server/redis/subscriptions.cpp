@@ -87,6 +87,16 @@ std::size_t Subscriptions::count_of(const Session& session, TopicKind kind) cons
   return found == subscribers_.end() ? 0 : found->second.topics[kind].size();
 }
 
+bool Subscriptions::all_of(const Session& session,
+                           Fn<bool(TopicKind, std::string_view)> holds) const {
+  const auto found = subscribers_.find(session.id);
+  if (found == subscribers_.end()) return true;
+  return std::ranges::all_of(kTopicKinds, [&](TopicKind kind) {
+    return std::ranges::all_of(found->second.topics[kind],
+                               [&](const auto& topic) { return holds(kind, topic.first); });
+  });
+}
+
 // ---- The steps of a change ----
 
 // The server first passes on the earlier messages, then makes the change, and confirms it when the

@@ -48,6 +48,8 @@ class Subscriptions final : public ClientObserver,
 
   Counts counts() const;
   std::size_t count_of(const Session& session, TopicKind kind) const;
+  /// Whether it holds for each topic of the client.
+  bool all_of(const Session& session, Fn<bool(TopicKind, std::string_view)> holds) const;
 
  private:
   struct Subscriber {

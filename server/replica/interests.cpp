@@ -29,6 +29,10 @@ void Interests::set_of_follower(const ServerId& follower, kv::Interest interest)
 }
 
 void Interests::announce(const kv::Events& events) {
+  if (events.changes_users && view_->leads()) {
+    for (const Server& server : view_->status.latest_configuration.configuration.servers)
+      if (server.id != view_->self) view_->raft->announce_commit(server.id);
+  }
   if (followers_.empty()) return;
   std::erase_if(followers_, [this, now = view_->runtime->now()](const auto& one) {
     return !view_->leads() || one.second.until <= now;

@@ -163,6 +163,14 @@ void RaftReplica::read(Read read) {
   running_->reads->read(std::move(read));
 }
 
+/// Without a read of the store, which a script may hold: a client must log in to kill that script.
+void RaftReplica::await_acknowledged(Fn<void(Result<void>)> done) {
+  if (!running_->view->may_wait()) return done(fail(running_->view->not_leader()));
+  raft().read_index().then([done = std::move(done)](const Result<LogIndex>& index) mutable {
+    done(index ? Result<void>{} : fail(index.error()));
+  });
+}
+
 void RaftReplica::withdraw(std::uint64_t client) { running_->writes->withdraw(client); }
 
 bool RaftReplica::leads() const { return running_->view->leads(); }

@@ -46,6 +46,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void set_interest(kv::Interest interest) override;
   std::shared_ptr<const kv::Settings> settings() const override { return parts_.store->settings(); }
   std::shared_ptr<const kv::Hash> users() const override { return parts_.store->users(); }
+  void await_acknowledged(Fn<void(Result<void>)> done) override;
   ReplicaStatus status() const override;
   bool leads() const override;
   std::uint64_t stored_bytes() const override { return parts_.store->bytes(); }

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "kv/events.hpp"
@@ -111,6 +112,18 @@ class Replica {
   virtual std::shared_ptr<const kv::Settings> settings() const = 0;  ///< as applied here
   /// As applied here, see kv::Definitions::of. nullptr: this server has no data yet.
   virtual std::shared_ptr<const kv::Hash> users() const { return nullptr; }
+  /// `done` runs once, on the loop, maybe inside this call. Without an error, this server has
+  /// applied all writes that were acknowledged before the call. The caller limits the time.
+  virtual void await_acknowledged(Fn<void(Result<void>)> done) {
+    read({.batch = kv::BatchWriter{}.take(),
+          .done =
+              [done = std::move(done)](const Result<kv::Replies>& replies) mutable {
+                done(replies ? Result<void>{} : fail(replies.error()));
+              },
+          .commands = 0,
+          .is_fast = true,
+          .from = Read::From::own_store});
+  }
   virtual ReplicaStatus status() const = 0;
   virtual bool leads() const { return status().role == Role::leader; }
   /// An estimate of the memory that keys and values use on this server. Quick.

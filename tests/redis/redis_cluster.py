@@ -1,5 +1,6 @@
 """Three servers of the replicated store as processes on loopback, for tests with real clients."""
 
+import contextlib
 import os
 import pathlib
 import shutil
@@ -17,6 +18,25 @@ from ports import free_ports  # noqa: E402
 WAIT_S = 60  # limit for each wait
 # Redis 8.8 and its tools, if tools/setup has installed them.
 PEERS = pathlib.Path(os.environ.get("XDG_CACHE_HOME", "~/.cache")).expanduser() / "proa/peers/bin"
+
+
+@contextlib.contextmanager
+def reference_server():
+    """Yields the Unix socket of a redis-server with a directory of its own."""
+    with tempfile.TemporaryDirectory(prefix="proa-redis-") as directory:
+        path = f"{directory}/socket"
+        process = subprocess.Popen(
+            [PEERS / "redis-server", "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory,
+             "--slowlog-log-slower-than", "-1"], stdout=subprocess.PIPE, text=True)
+        for line in process.stdout:
+            if "ready to accept connections" in line.lower():
+                break
+        try:
+            yield path
+        finally:
+            process.kill()
+            process.wait(WAIT_S)
+            process.stdout.close()
 
 
 class Cluster:

@@ -6,16 +6,13 @@
 Needs the module redis (requirements.txt) and Redis 8.8, which tools/setup installs.
 """
 
-import contextlib
 import pathlib
 import socket
-import subprocess
 import sys
-import tempfile
 import unittest
 
 import redis
-from redis_cluster import PEERS, WAIT_S, Cluster
+from redis_cluster import PEERS, WAIT_S, Cluster, reference_server
 
 BIN = pathlib.Path(sys.argv.pop(1)) if len(sys.argv) > 1 else pathlib.Path("build/dev/bin")
 PROGRAM = PEERS / "redis-server"
@@ -59,25 +56,6 @@ WATCH k; SET k 1; UNWATCH; MULTI; PING; EXEC; UNWATCH x
 WATCH k; SET k 1; MULTI; DISCARD; MULTI; PING; EXEC
 QUIT x
 """
-
-
-@contextlib.contextmanager
-def reference_server():
-    """Yields the Unix socket of a redis-server with a directory of its own."""
-    with tempfile.TemporaryDirectory(prefix="proa-redis-") as directory:
-        path = f"{directory}/socket"
-        process = subprocess.Popen(
-            [PROGRAM, "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory,
-             "--slowlog-log-slower-than", "-1"], stdout=subprocess.PIPE, text=True)
-        for line in process.stdout:
-            if "ready to accept connections" in line.lower():
-                break
-        try:
-            yield path
-        finally:
-            process.kill()
-            process.wait(WAIT_S)
-            process.stdout.close()
 
 
 def replies(client, commands):
