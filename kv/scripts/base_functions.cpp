@@ -15,7 +15,7 @@ namespace proa::kv::scripts {
 namespace {
 
 constexpr int kOriginal = lua_upvalueindex(1);
-constexpr int kMovesPerCheck = 1 << 16;
+constexpr int kMovesPerCheck = 4096;
 
 int call_original(lua_State* lua) {
   lua_pushvalue(lua, kOriginal);
@@ -28,7 +28,9 @@ int call_original(lua_State* lua) {
 bool try_call(lua_State* lua, int function) {
   BoundedState& state = BoundedState::of(lua);
   state.check_depth(lua);
-  if (lua_pcall(lua, lua_gettop(lua) - function, LUA_MULTRET, 0) == 0) return true;
+  const int status = lua_pcall(lua, lua_gettop(lua) - function, LUA_MULTRET, 0);
+  if (status == 0) return true;
+  if (status == LUA_ERRMEM) state.exceed_memory(lua);
   state.check(lua);
   return false;
 }

@@ -21,7 +21,7 @@ class ScriptLimits : public ScriptTest {
   void expect_end(const std::string& reason, std::initializer_list<const char*> bodies) {
     for (const char* const body : bodies) {
       SCOPED_TRACE(body);
-      const std::string reply = eval(std::string{"redis.call('set', 'k', 1) "} + body);
+      const std::string reply = eval(std::string{"redis.call('set', 'k', 1); "} + body);
       EXPECT_TRUE(has_part(reply, "has changed nothing"));
       EXPECT_TRUE(has_part(reply, reason));
       EXPECT_EQ(eval("return redis.call('del', 'k')"), "0");
@@ -30,7 +30,7 @@ class ScriptLimits : public ScriptTest {
 };
 
 TEST_F(ScriptLimits, NoLoopOutlastsTheTimeLimit) {
-  redis("CONFIG SET busy-reply-threshold 10");
+  redis("CONFIG SET busy-reply-threshold 1");
   expect_end(
       "busy-reply-threshold",
       {"while true do end", "local function f() return f() end f()",
@@ -44,7 +44,7 @@ TEST_F(ScriptLimits, NoLoopOutlastsTheTimeLimit) {
        "table.sort({1, 2, 3}, function() while true do end end)",
        "while true do redis.pcall('incr', 'k') end", "load(math.random)",
        "table.insert({}, -2^31, 1)", "('a'):rep(40):find(('a?'):rep(40) .. ('a'):rep(40) .. 'b')",
-       "loadstring(('do end '):rep(1e6))"});
+       "loadstring(('do end '):rep(1e5))"});
 }
 
 TEST_F(ScriptLimits, NoScriptExceedsTheMemoryLimit) {
@@ -68,7 +68,7 @@ TEST_F(ScriptLimits, NoRecursionOverflowsTheStack) {
        "local function f() coroutine.wrap(f)() end f()",
        "local function f() ('a'):gsub('a', f) end f()", "local function f() load(f) end f()",
        "local function f() table.foreach({1}, f) end f()",
-       "local t = {} t[1] = t t[2] = table.sort table.sort(t, table.sort)",
+       "local t = {table.sort} t[2] = t table.sort(t, table.sort)",
        "tostring(setmetatable({}, {__tostring = tostring}))",
        "setmetatable({}, {__call = pcall})()",
        "local t = setmetatable({}, {__index = function(t, k) return t[k] + 1 end}) return t.x"});
@@ -119,7 +119,7 @@ TEST(BoundedState, AnErrorOfLuaRunsDestructors) {
     scripts::raise_reply(lua, "ERR raised");
   });
 
-  EXPECT_EQ(error.value_or({}).text, "ERR raised");
+  EXPECT_EQ(error.value_or(scripts::ScriptError{}).text, "ERR raised");
   EXPECT_TRUE(watched.expired());
 }
 

@@ -69,7 +69,8 @@ bool push_compiled(lua_State* lua, std::string_view source, const char* name) {
     push_text(lua, "the source is longer than " + std::to_string(kValueBytesMax >> 20) + " MiB");
     return false;
   }
-  const Result<std::string> translated = translate(source);
+  const Result<std::string> translated =
+      translate(source, [lua] { BoundedState::of(lua).check(lua); });
   if (!translated) {
     const std::string_view shown = *name == '@' || *name == '=' ? name + 1 : "[string]";
     push_text(lua, std::string{shown.substr(0, LUA_IDSIZE)} + ":" + translated.error().detail);

@@ -11,6 +11,7 @@
 namespace proa::kv::scripts {
 namespace {
 
+constexpr std::size_t kTokensPerCheck = 4096;
 constexpr std::size_t kShownNumberBytesMax = 40;
 constexpr std::string_view kKnownEscapes = "abfnrtv\\\"'\r\n0123456789";
 
@@ -70,15 +71,28 @@ std::size_t token_length(std::string_view text) {
   return std::max<std::size_t>(1, long_string_length(text));
 }
 
-std::string_view take_token(std::string_view& text) {
-  const std::string_view token = text.substr(0, token_length(text));
-  text.remove_prefix(token.size());
-  return token;
-}
+class Tokens {
+ public:
+  Tokens(std::string_view source, Fn<void()>& check_limits)
+      : rest_(source), check_limits_(check_limits) {}
 
-bool has_token(std::string_view text, std::string_view wanted) {
-  while (!text.empty())
-    if (take_token(text) == wanted) return true;
+  std::string_view rest() const { return rest_; }
+  std::string_view take() {
+    if (++taken_ % kTokensPerCheck == 0) check_limits_();
+    const std::string_view token = rest_.substr(0, token_length(rest_));
+    rest_.remove_prefix(token.size());
+    return token;
+  }
+
+ private:
+  std::string_view rest_;
+  Fn<void()>& check_limits_;
+  std::size_t taken_ = 0;
+};
+
+bool has_token(Tokens tokens, std::string_view wanted) {
+  while (!tokens.rest().empty())
+    if (tokens.take() == wanted) return true;
   return false;
 }
 
@@ -140,16 +154,17 @@ class Translator {
 
 }  // namespace
 
-Result<std::string> translate(std::string_view source) {
-  Translator translator{source.contains("...") && has_token(source, "arg")};
-  for (std::string_view rest = source; !rest.empty();) {
-    const std::string_view token = take_token(rest);
+Result<std::string> translate(std::string_view source, Fn<void()> check_limits) {
+  Tokens tokens{source, check_limits};
+  Translator translator{source.contains("...") && has_token(tokens, "arg")};
+  while (!tokens.rest().empty()) {
+    const std::string_view token = tokens.take();
     if (is_decimal_digit(token.front()) && is_only_for_luajit(token)) {
       const auto line = 1 + std::count(source.begin(), token.begin(), '\n');
       return error_reply(std::to_string(line) + ": malformed number near '" +
                          std::string{token.substr(0, kShownNumberBytesMax)} + "'");
     }
-    translator.add(token, rest);
+    translator.add(token, tokens.rest());
   }
   return translator.take();
 }

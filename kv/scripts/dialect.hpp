@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "proa/base/fn.hpp"
 #include "proa/base/result.hpp"
 
 namespace proa::kv::scripts {
@@ -12,6 +13,7 @@ inline constexpr const char* kArgumentsFunction = "__arguments";
 
 /// Source of Lua 5.1 as source of LuaJIT with the same meaning and the same lines. LuaJIT never
 /// takes it for bytecode, and finds no literal of its FFI in it. An error begins with the line.
-Result<std::string> translate(std::string_view source);
+/// It calls `check_limits` after some thousand tokens.
+Result<std::string> translate(std::string_view source, Fn<void()> check_limits);
 
 }  // namespace proa::kv::scripts

@@ -120,8 +120,8 @@ void InnerCommands::run_for_server(const Command& command, Args args, ReplyBytes
   if (command.name == "time") return write_time(reply, call_.keys.now());
   if (command.name == "info") return reply.verbatim(info_for_script());
   if (command.name == "select") {
-    const Call select{command, args, call_.keys, reply, call_.random};
-    const auto database = select.integer(1);
+    const Call inner{command, args, call_.keys, reply, call_.random};
+    const auto database = inner.integer(1);
     if (!database) return;
     if (*database < 0 || *database >= std::int64_t{kDatabases})
       return reply.error("ERR DB index is out of range");

@@ -49,10 +49,11 @@ class Interpreter::Machine {
     PROA_TRY(const scripts::ScriptFlags flags, scripts::flags_of_script(body));
     PROA_TRY(const int function, compile_chunk(call, body, "@user_script",
                                                "ERR Error compiling script (new function)"));
-    return &cache_.add_script({.name = scripts::ScriptName::of(sha1_of(body)).value_or({}),
-                               .body = std::string{body},
-                               .flags = flags,
-                               .function = function});
+    return &cache_.add_script(
+        {.name = scripts::ScriptName::of(sha1_of(body)).value_or(scripts::ScriptName{}),
+         .body = std::string{body},
+         .flags = flags,
+         .function = function});
   }
 
   Result<void> run_script(Call& call, const scripts::ScriptName& name, std::string_view body,
