@@ -94,6 +94,11 @@ TEST_F(ScriptCommands, SelectHoldsUntilTheScriptEnds) {
   EXPECT_EQ(eval("return redis.call('get', 'k')"), "'3'");
 }
 
+TEST_F(ScriptCommands, AnInfiniteArgumentKeepsItsSign) {
+  EXPECT_EQ(eval("return {redis.call('echo', -math.huge), redis.call('echo', math.huge)}"),
+            "['-inf' 'inf']");
+}
+
 TEST_F(ScriptCommands, InfoHasTheVersion) {
   EXPECT_EQ(eval("return redis.call('info', 'server'):match('redis_version:([%d.]+)') == "
                  "server.REDIS_VERSION"),

@@ -39,7 +39,7 @@ local t = {} for i = 1, 100 do t = {t} end return t
 constexpr std::string_view kCommandsOfScripts = R"lua(
 return {redis.call('set', 's', 'v'), redis.call('get', 's'), redis.call('get', 'no'), redis.call('incr', 'n')}
 return {redis.call('set', 's', 'v').ok, type(redis.call('get', 'no')), type(redis.call('lpop', 'no', 1))}
-redis.call('rpush', 'l', 1, 1.5, -0.0, 2^53, 1e15, 2^62, 1e100, 0.1 + 0.2, 1/3, 1e-7, 1/0) return redis.call('lrange', 'l', 0, -1)
+redis.call('rpush', 'l', 1, 1.5, -0.0, 2^53, 1e15, 2^62, 1e100, 0.1 + 0.2, 1/3, 1e-7) return redis.call('lrange', 'l', 0, -1)
 redis.call('hset', 'h', 'a', 1) redis.call('zadd', 'z', 1.5, 'm') return redis.call('sadd', 'e', 'x')
 return {redis.call('hgetall', 'h'), redis.call('zscore', 'z', 'm'), redis.call('smembers', 'e'), redis.call('mget', 'no', 's')}
 redis.setresp(3) return {redis.call('hgetall', 'h'), redis.call('zscore', 'z', 'm'), redis.call('smembers', 'e')}
