@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "kv/batch.hpp"
@@ -35,6 +36,7 @@ class ScriptHost {
   virtual void undo() = 0;
   /// Quick enough to be asked after each `run`, and after every thousand steps of Lua.
   virtual ScriptEnd must_end() = 0;
+  virtual std::string error_of(ScriptEnd why) const = 0;  ///< for the client; `why` is not `none`
   /// The data was above the memory limit when the command began, and eviction does not help.
   virtual bool lacks_memory() const = 0;
   /// For redis.log. The host limits the number of lines, and makes each one line of text.

@@ -111,7 +111,8 @@ std::size_t ScriptRunner::room() const {
 
 std::string ScriptRunner::error_of(ScriptEnd why) const {
   const std::string start = "ERR the script has changed nothing: ";
-  if (why == ScriptEnd::killed) return start + "it was killed with SCRIPT KILL or FUNCTION KILL";
+  if (why == ScriptEnd::killed)
+    return "ERR Script killed by user with SCRIPT KILL... It has changed nothing";
   if (why == ScriptEnd::out_of_room)
     return "OOM the script has changed nothing: its data does not fit into the memory";
   if (why == ScriptEnd::out_of_time) {

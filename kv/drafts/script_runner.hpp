@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "kv/batch.hpp"
@@ -74,6 +75,7 @@ class ScriptRunner final : private ScriptHost {
   void run(const Command& command, Context context, Args args, ReplyBytes& reply) override;
   void undo() override;
   ScriptEnd must_end() override;
+  std::string error_of(ScriptEnd why) const override;
   bool lacks_memory() const override { return bytes_at_start_ > memory_.limit; }
   void log(LogLevel level, std::string_view text) override;
 
@@ -81,7 +83,6 @@ class ScriptRunner final : private ScriptHost {
   void end(ReplyBytes& reply);
   void add_write(Context context, Args args, std::uint64_t bytes_before);
   std::size_t room() const;
-  std::string error_of(ScriptEnd why) const;
 
   Databases& databases_;
   ScriptControl& control_;
