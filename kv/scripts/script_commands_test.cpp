@@ -110,6 +110,18 @@ TEST_F(ScriptCommands, InternalCommandsAreUnknown) {
   EXPECT_TRUE(has_part(eval("redis.call('PROA.DEFINE', 0, 'a', 'b')"), "Unknown Redis command"));
 }
 
+TEST_F(ScriptCommands, EachCommandNeedsTheRightsOfTheUser) {
+  ASSERT_EQ(redis("ACL SETUSER ann on +@scripting +set ~a*"), "OK");
+  redis.user = "ann";
+
+  EXPECT_EQ(eval("return redis.call('set', 'a', 1)"), "OK");
+  EXPECT_EQ(error_of("redis.call('set', 'b', 1)"),
+            "-ERR ACL failure in script: No permissions to access a key");
+  EXPECT_TRUE(has_part(eval("redis.call('time')"), "no permissions to run the 'time' command"));
+  EXPECT_EQ(eval("return {redis.acl_check_cmd('set', 'a', 1), redis.acl_check_cmd('get', 'a')}"),
+            "[1 nil]");
+}
+
 TEST_F(ScriptCommands, SetReplKeepsNoWriteFromTheLog) {
   eval("redis.set_repl(redis.REPL_NONE) redis.call('set', 'k', 'v')");
   EXPECT_EQ(redis("GET k"), "'v'");
