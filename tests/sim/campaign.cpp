@@ -35,7 +35,8 @@ class Campaign {
         state_faults_(cluster(), plan_.wrong_state, apart("state faults")),
         fsm_disks_(cluster(), {.are_swapped = !plan_.restores.are_interrupted},
                    apart("disks of state machines")),
-        fsm_choices_(apart("state machines")) {
+        fsm_choices_(apart("state machines")),
+        draft_choices_(apart("slow drafts")) {
     if (plan_.restores.are_interrupted) cluster().invariants().allow_lost_restores();
     if (plan_.marked_percent > 0) requests_.mark(plan_.marked_percent, apart("marked commands"));
     run_.add(restorer_);
@@ -59,6 +60,7 @@ class Campaign {
     run_.start();
     const bool good = run_.run_fault_phase(fault_phase());
     plan_.fsm_trouble = FsmTrouble::none;
+    has_slow_drafts_ = false;
     const std::uint64_t crashes_under_fire = cluster().counters().crashes;
     if (good && run_.heal_and_settle()) {
       oracle_.check_nothing_is_lost(oracle_.last_applied());
@@ -76,6 +78,7 @@ class Campaign {
     world.cluster.make_fsm = [this](std::size_t server) {
       auto fsm = std::make_shared<AppendFsm>(oracle_, plan_.ballast_bytes, storage_of(server));
       fsm->fail_if([this, server](AppendFsm::Step step) { return fails(server, step); });
+      fsm->on_draft([this, server] { slow_down_draft(server); });
       if (plan_.cluster.late_checks) fsm->detect_damage();
       if (plan_.has_copies) fsm->say_is_copy();
       if (plan_.upgrades) fsm->set_level(upgrader_.level_of(server));
@@ -103,6 +106,16 @@ class Campaign {
     cluster().tell(testing::Happening::fault, server, "the state machine fails");
     ++fsm_failures_;
     return true;
+  }
+  /// Other entries and changes of the leader come during a slow draft, and a few drafts hang.
+  void slow_down_draft(std::size_t server) {
+    draft_choices_.begin("draft");
+    const bool is_slow = draft_choices_.percent(5);
+    const bool hangs = draft_choices_.permille(2);
+    const Duration time = draft_choices_.up_to(std::chrono::milliseconds{400});
+    if (!has_slow_drafts_ || (!is_slow && !hangs) || cluster().raft(server) == nullptr) return;
+    cluster().tell(testing::Happening::fault, server, hangs ? "a draft hangs" : "a draft is slow");
+    cluster().runtime(server)->spend(hangs ? plan_.cluster.config.draft_timeout + time : time);
   }
   std::optional<AppendFsm::Storage> storage_of(std::size_t server) {
     if (plan_.calls_per_sync == 0) return std::nullopt;
@@ -195,6 +208,8 @@ class Campaign {
   StateFaults state_faults_;
   testing::FsmDisks fsm_disks_;
   testing::Choices fsm_choices_;
+  testing::Choices draft_choices_;
+  bool has_slow_drafts_ = true;
   std::uint64_t fsm_failures_ = 0;
 };
 

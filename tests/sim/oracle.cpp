@@ -264,6 +264,7 @@ void AppendFsm::apply(std::span<const Committed> batch, Responses& responses) {
 bool AppendFsm::needs_draft(ByteView command) const { return is_marked(command); }
 
 void AppendFsm::draft(std::span<const Committed> round, Drafts& drafts) {
+  on_draft_();
   std::uint64_t chain = state_.chain;
   for (std::size_t at = 0; at < round.size() && draft_one(round, at, chain, drafts); ++at)
     chain = chain_after(chain, round[at]);

@@ -101,6 +101,7 @@ class AppendFsm final : public Fsm {
   /// `restore`: of a leader's snapshot. It leaves a wrong state, and the next restore succeeds.
   enum class Step : std::uint8_t { snapshot, write, restore };
   void fail_if(std::function<bool(Step)> fails) { fails_ = std::move(fails); }
+  void on_draft(std::function<void()> hook) { on_draft_ = std::move(hook); }
   /// A failed restore then leaves the state as it is.
   void detect_damage() { detects_damage_ = true; }
   void say_is_copy() { says_is_copy_ = true; }  ///< its snapshots are copies in any case
@@ -149,6 +150,7 @@ class AppendFsm final : public Fsm {
   std::uint64_t name_ = 0;
   bool is_wrong_ = false;
   std::function<bool(Step)> fails_ = [](Step) { return false; };
+  std::function<void()> on_draft_ = [] {};
   bool detects_damage_ = false;
   bool says_is_copy_ = false;
   bool is_foreign_ = false;  ///< its storage has another owner

@@ -28,7 +28,7 @@ class DraftCall final : private Drafts {
   void run(Fsm& fsm);
 
   LogPosition first() const { return first_; }
-  WallTime time() const { return time_; }
+  WallTime appended_at() const { return time_; }
   std::vector<Command>& commands() { return commands_; }
   /// The entries that come before Drafts::end_before; SIZE_MAX if it was not called.
   std::size_t entries_max() const { return entries_max_; }

@@ -47,11 +47,11 @@ void Drafter::start() {
   PROA_ASSERT(first.has_value() && !runs_since_ && holds_marked());
   call_ = std::make_shared<DraftCall>(*first, around_.clock.now());
   for (std::size_t offset = 0, marked = 0; marked < marked_; ++offset) {
-    const auto& [proposal, is_marked] = held_[offset];
+    const Proposal& proposal = held_[offset].proposal;
     if (proposal.kind != EntryKind::command) continue;
     call_->add(
         {.index = first->index + offset, .data = proposal.data, .extensions = proposal.extensions});
-    marked += is_marked ? 1U : 0U;
+    marked += held_[offset].is_marked ? 1U : 0U;
   }
   valid_ = held_.size();
   runs_since_ = parts_.runtime->now();
@@ -92,7 +92,7 @@ std::optional<WallTime> Drafter::take_drafted(std::vector<Proposal>& round) {
     bytes += proposal.bytes();
     round.push_back(std::move(proposal));
   }
-  return round.empty() ? std::nullopt : std::optional{call->time()};
+  return round.empty() ? std::nullopt : std::optional{call->appended_at()};
 }
 
 // ---- Proposals that leave without a draft ----

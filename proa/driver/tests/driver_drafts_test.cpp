@@ -169,6 +169,25 @@ TEST_F(DriverDrafts, ADraftWaitsForChangesThatWereAskedForBefore) {
   EXPECT_EQ(calls(), "draft5..5 apply5..5");
 }
 
+// The core appends a no-op by itself when a peer needs a snapshot that ends after the log.
+TEST_F(DriverDrafts, ARoundIsDraftedAgainFromItsOwnBytesAfterAnotherEntry) {
+  accept_append("c");
+  block_fsm();
+  send({"?a"});
+  const auto& to_c = transport->peers["c"]->control;
+  while (!std::holds_alternative<AppendEntriesRequest>(to_c.front().request))
+    answer("c", Channel::control, fail(Errc::peer_unreachable, "too late"));
+  answer("c", Channel::control,
+         AppendEntriesReply{.term = {2}, .success = true, .state_needed = {3}});
+  settle();
+  ASSERT_EQ(log_text(), "-");
+  unblock_fsm();
+  commit_all();
+  EXPECT_EQ(log_text(), "- !a");
+  EXPECT_EQ(calls(), "draft3..3 draft4..4 apply4..4");
+  EXPECT_EQ(answered(), "ok4");
+}
+
 TEST_F(DriverDrafts, CommandsAfterTheEndOfADraftComeBeforeNewOnes) {
   send({"?last", "b", "?c"});
   EXPECT_EQ(log_text(), "!last");
