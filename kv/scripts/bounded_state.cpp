@@ -4,7 +4,7 @@
 #include <bit>
 #include <utility>
 
-#include "kv/scripts/forced_end.hpp"
+#include "kv/scripts/errors.hpp"
 #include "kv/scripts/script_limits.hpp"
 #include "kv/scripts/stack.hpp"
 #include "proa/base/assert.hpp"
@@ -164,7 +164,7 @@ void BoundedState::end(lua_State* lua, std::string reply) {
 void BoundedState::check(lua_State* lua) {
   check_depth(lua);
   if (const ScriptEnd reason = host_->must_end(); reason != ScriptEnd::none)
-    end(lua, reply_to(reason));
+    end(lua, host_->error_of(reason));
 }
 
 void BoundedState::check_depth(lua_State* lua) {

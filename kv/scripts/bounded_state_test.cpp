@@ -89,7 +89,7 @@ TEST_F(ScriptLimits, AReplyHasALimitedDepthAndLength) {
 }
 
 TEST_F(ScriptLimits, WritesMustFitIntoOneEntry) {
-  expect_end("one entry",
+  expect_end("into an entry",
              {"local s = ('x'):rep(2^23) while true do redis.pcall('set', 'k', s) end"});
 }
 
@@ -102,6 +102,7 @@ struct CountingHost final : ScriptHost {
     ++checks;
     return ScriptEnd::none;
   }
+  std::string error_of(ScriptEnd) const override { return {}; }
   bool lacks_memory() const override { return false; }
   void log(LogLevel, std::string_view) override {}
 

@@ -9,7 +9,7 @@
 #include "kv/floating.hpp"
 #include "kv/integer.hpp"
 #include "kv/scripts/bounded_state.hpp"
-#include "kv/scripts/forced_end.hpp"
+#include "kv/scripts/errors.hpp"
 #include "kv/scripts/script_limits.hpp"
 #include "kv/scripts/stack.hpp"
 

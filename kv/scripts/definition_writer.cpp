@@ -6,7 +6,7 @@
 #include "kv/commands/command_table.hpp"
 #include "kv/commands/definition_commands.hpp"
 #include "kv/commands/script_host.hpp"
-#include "kv/scripts/forced_end.hpp"
+#include "kv/scripts/errors.hpp"
 
 namespace proa::kv::scripts {
 
@@ -33,7 +33,8 @@ void DefinitionWriter::run(std::string_view command, Defined kind,
   ReplyBytes reply;
   call_.host->run(*store_commands().find(command), {.database = call_.keys.database()}, args,
                   reply);
-  error_ = reply_to(call_.host->must_end());
+  if (const ScriptEnd end = call_.host->must_end(); end != ScriptEnd::none)
+    error_ = call_.host->error_of(end);
   if (error_.empty() && reply.text.starts_with('-'))
     error_ = reply.text.substr(1, reply.text.find('\r') - 1);
 }

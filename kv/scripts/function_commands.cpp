@@ -9,7 +9,6 @@
 #include "kv/limits.hpp"
 #include "kv/pattern.hpp"
 #include "kv/scripts/command_parts.hpp"
-#include "kv/scripts/forced_end.hpp"
 #include "kv/scripts/interpreter.hpp"
 #include "kv/scripts/library_dump.hpp"
 #include "kv/scripts/stored_libraries.hpp"
@@ -83,7 +82,8 @@ void function_restore(Call& call) {
     if (write_error_of(call, library)) return;
     for (const Function& function : library->functions)
       bytes += function.bytes();
-    if (bytes > kBatchBytesMax) return call.reply.error(reply_to(ScriptEnd::entry_is_full));
+    if (bytes > kBatchBytesMax)
+      return call.reply.error(call.host->error_of(ScriptEnd::entry_is_full));
     libraries.push_back(*std::move(library));
   }
   if (!write_error_of(call, store_libraries(call, libraries, policy))) call.reply.ok();

@@ -7,7 +7,7 @@
 #include "kv/commands/script_host.hpp"
 #include "kv/limits.hpp"
 #include "kv/redis_version.hpp"
-#include "kv/scripts/forced_end.hpp"
+#include "kv/scripts/errors.hpp"
 
 namespace proa::kv::scripts {
 namespace {

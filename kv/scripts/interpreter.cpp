@@ -7,7 +7,7 @@
 #include "kv/scripts/bounded_state.hpp"
 #include "kv/scripts/code_cache.hpp"
 #include "kv/scripts/compiler.hpp"
-#include "kv/scripts/forced_end.hpp"
+#include "kv/scripts/errors.hpp"
 #include "kv/scripts/redis_table.hpp"
 #include "kv/scripts/sandbox.hpp"
 #include "kv/scripts/script_limits.hpp"

@@ -8,7 +8,7 @@
 #include "kv/rdb/format.hpp"
 #include "kv/rdb/reader.hpp"
 #include "kv/rdb/writer.hpp"
-#include "kv/scripts/forced_end.hpp"
+#include "kv/scripts/errors.hpp"
 
 namespace proa::kv::scripts {
 namespace {

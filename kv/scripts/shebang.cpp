@@ -5,7 +5,7 @@
 #include <ranges>
 #include <vector>
 
-#include "kv/scripts/forced_end.hpp"
+#include "kv/scripts/errors.hpp"
 #include "proa/base/detail/ascii.hpp"
 
 namespace proa::kv::scripts {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "kv/scripts/definition_writer.hpp"
-#include "kv/scripts/forced_end.hpp"
+#include "kv/scripts/errors.hpp"
 #include "kv/scripts/words.hpp"
 #include "proa/base/detail/ascii.hpp"
 
