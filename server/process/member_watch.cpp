@@ -1,5 +1,6 @@
 #include "server/process/member_watch.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -11,7 +12,7 @@ namespace {
 constexpr Duration kMemberAskPause = std::chrono::seconds{1};
 constexpr Duration kMemberAnswerLimit = std::chrono::seconds{2};
 /// A server of hashicorp/raft logs an error for each call. A proxy without its server looks alike.
-constexpr Duration kUnsupportedMemberPause = std::chrono::seconds{30};
+constexpr Duration kUnsupportedMemberPauseMax = std::chrono::seconds{30};
 constexpr std::size_t kClientHostBytesMax = 64;
 
 }  // namespace
@@ -68,8 +69,10 @@ void MemberWatch::on_status(const ServerId& id, const Result<SharedBytes>& answe
   Peer& peer = found->second;
   peer.is_asked = false;
   peer.is_up = false;
-  if (!answer && answer.error().code == Errc::unsupported_protocol && !peer.address)
-    peer.asked_again_at = parts_->runtime->now() + kUnsupportedMemberPause;
+  if (!answer && answer.error().code == Errc::unsupported_protocol && !peer.address) {
+    peer.pause = std::min(peer.pause + kMemberAskPause, kUnsupportedMemberPauseMax);
+    peer.asked_again_at = parts_->runtime->now() + peer.pause;
+  }
   if (!answer) return;
   const Result<ServerStatus> status = decode_status(*answer);
   if (!status || status->id != id) return;  // a new server may have the address of this member

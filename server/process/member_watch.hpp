@@ -41,6 +41,7 @@ class MemberWatch final : public Members, public std::enable_shared_from_this<Me
     bool is_up = false;
     LogIndex applied_index = {};
     bool is_asked = false;  ///< a call is open
+    Duration pause = {};    ///< grows while it closes connections without an answer
     Instant asked_again_at = {};
   };
 

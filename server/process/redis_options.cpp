@@ -9,8 +9,10 @@ namespace proa::server {
 namespace {
 
 Access access_of(const Settings& settings) {
-  if (!settings.password.empty()) return Access::with_password(settings.password);
-  return settings.trust_network ? Access{} : Access::only_this_machine();
+  Access access = settings.trust_network ? Access{} : Access::only_this_machine();
+  if (!settings.password.empty()) access = Access::with_password(settings.password);
+  if (settings.unlock_default_user) access.unlock_default_user();
+  return access;
 }
 
 }  // namespace

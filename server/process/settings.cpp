@@ -7,20 +7,14 @@
 #include <memory>
 #include <ranges>
 
+#include "proa/base/detail/ascii.hpp"
 #include "proa/base/host_port.hpp"
 #include "server/admin/identity.hpp"
+#include "server/process/setting_values.hpp"
 #include "server/redis/members.hpp"
 
 namespace proa::server {
 namespace {
-
-Failure invalid(std::string detail) { return refused(Errc::invalid_config, std::move(detail)); }
-
-char in_lower_case(char letter) {
-  return letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
-}
-
-std::string in_quotes(std::string_view text) { return "'" + std::string{text} + "'"; }
 
 Result<void> set_name(Settings& settings, std::string_view value) {
   PROA_TRY(check_name(value));
@@ -58,11 +52,6 @@ Result<void> set_data(Settings& settings, std::string_view value) {
 Result<void> set_cluster(Settings& settings, std::string_view value) {
   PROA_TRY(settings.cluster, parse_cluster(value));
   return {};
-}
-
-Result<std::string> parse_address(std::string_view value) {
-  PROA_TRY(parse_host_port(value));
-  return std::string{value};
 }
 
 Result<void> set_listen(Settings& settings, std::string_view value) {
@@ -224,13 +213,22 @@ Result<Enumeration> one_of(const std::array<std::pair<std::string_view, Enumerat
 Result<bool> parse_switch(std::string_view value) {
   constexpr std::array<std::pair<std::string_view, bool>, 6> kWords{
       {{"true", true}, {"yes", true}, {"1", true}, {"false", false}, {"no", false}, {"0", false}}};
-  std::string word{value};
-  std::ranges::transform(word, word.begin(), in_lower_case);
+  const std::string word = to_lower(value);
   return one_of(kWords, word.empty() ? "false" : word);
 }
 
 Result<void> set_trust_network(Settings& settings, std::string_view value) {
   PROA_TRY(settings.trust_network, parse_switch(value));
+  return {};
+}
+
+Result<void> set_unlock_default_user(Settings& settings, std::string_view value) {
+  PROA_TRY(settings.unlock_default_user, parse_switch(value));
+  if (settings.unlock_default_user) {
+    settings.warnings.emplace_back(
+        "--unlock-default-user gives clients of this machine the user default with all rights; "
+        "correct the users with ACL SETUSER, then start this server without it");
+  }
   return {};
 }
 
@@ -247,8 +245,7 @@ Result<void> set_log_level(Settings& settings, std::string_view value) {
       {"warn", LogLevel::warn},
       {"error", LogLevel::error},
   }};
-  std::string word{value};
-  std::ranges::transform(word, word.begin(), in_lower_case);
+  const std::string word = to_lower(value);
   PROA_TRY(settings.log_level,
            one_of(kLevels, word == "warning" ? "warn" : word));  // as in the log
   return {};
@@ -292,6 +289,10 @@ constexpr auto kSettings = std::to_array<Setting>({
      "environment or a file (none: only clients of this machine are served)",
      set_password},
     {"password_file", "FILE", "file with the password of Redis clients", set_password_file},
+    {"unlock_default_user", "",
+     "let clients of this machine use the user default as if ACL SETUSER had never changed it; for "
+     "an operator who is locked out",
+     set_unlock_default_user},
     {"client_tls", "DIR",
      "encrypt connections of Redis clients (rediss://), with tls.crt and tls.key of this directory",
      set_client_tls},
@@ -453,65 +454,6 @@ Result<Settings> make_settings(const Values& flags, const Values& environment, c
   }
   PROA_TRY(check_whole(settings));
   return settings;
-}
-
-Result<Duration> parse_duration(std::string_view text) {
-  std::int64_t number = 0;
-  const char* const end = std::to_address(text.end());
-  const auto [stopped, error] = std::from_chars(std::to_address(text.begin()), end, number);
-  const std::string_view unit{stopped, static_cast<std::size_t>(end - stopped)};
-  constexpr std::int64_t kMost = 1'000'000;
-  if (error == std::errc{} && number >= 0 && number <= kMost) {
-    if (unit == "us") return Duration{std::chrono::microseconds{number}};
-    if (unit == "ms") return Duration{std::chrono::milliseconds{number}};
-    if (unit == "s") return Duration{std::chrono::seconds{number}};
-    if (unit == "m") return Duration{std::chrono::minutes{number}};
-  }
-  return invalid(in_quotes(text) +
-                 " is not a time; write a number up to 1000000 and a unit (us, ms, s or m), for "
-                 "example 250ms");
-}
-
-Result<std::uint64_t> parse_bytes(std::string_view text) {
-  constexpr std::array<std::pair<std::string_view, unsigned>, 5> kUnits{
-      {{"", 0}, {"b", 0}, {"kb", 10}, {"mb", 20}, {"gb", 30}}};
-  std::uint64_t number = 0;
-  const char* const end = std::to_address(text.end());
-  const auto [stopped, error] = std::from_chars(std::to_address(text.begin()), end, number);
-  std::string unit{stopped, static_cast<std::size_t>(end - stopped)};
-  std::ranges::transform(unit, unit.begin(), in_lower_case);
-  constexpr std::uint64_t kMost = std::uint64_t{1} << 33;  // of the largest unit, 2^63 bytes
-  const auto* const found = std::ranges::find(kUnits, std::string_view{unit},
-                                              &std::pair<std::string_view, unsigned>::first);
-  if (error == std::errc{} && found != kUnits.end() && number <= (kMost << 30) >> found->second) {
-    return number << found->second;
-  }
-  return invalid(in_quotes(text) +
-                 " is not a size; write a number of bytes, or one with the unit kb, mb or gb, for "
-                 "example 512mb");
-}
-
-Result<std::vector<ListedServer>> parse_cluster(std::string_view text) {
-  std::vector<ListedServer> cluster;
-  while (!text.empty()) {
-    const std::string_view item = text.substr(0, text.find(','));
-    text.remove_prefix(std::min(text.size(), item.size() + 1));
-    const std::size_t equals = item.find('=');
-    if (equals == std::string_view::npos) {
-      return invalid(in_quotes(item) +
-                     " is not a server; write name=host:port for each server, separated by commas");
-    }
-    ListedServer listed{.name = std::string{item.substr(0, equals)}};
-    PROA_TRY(check_name(listed.name));
-    PROA_TRY(listed.address.value, parse_address(item.substr(equals + 1)));
-    for (const ListedServer& other : cluster) {
-      if (other.name == listed.name || other.address == listed.address)
-        return invalid(std::string{item} + " repeats the name or the address of another server");
-    }
-    cluster.push_back(std::move(listed));
-  }
-  if (cluster.empty()) return invalid("the list is empty; write name=host:port for each server");
-  return cluster;
 }
 
 }  // namespace proa::server
