@@ -6,6 +6,7 @@
 
 #include "proa/base/detail/ascii.hpp"
 #include "server/redis/blocked_clients.hpp"
+#include "server/redis/discovery.hpp"
 #include "server/redis/server_command.hpp"
 #include "server/redis/session.hpp"
 #include "server/redis/subscriptions.hpp"
@@ -131,14 +132,15 @@ void stats_section(InfoText& info, const ServerContext& server, const ReplicaSta
   info.line("forwarded_reads", status.forwarded_reads - before.forwarded_reads);
 }
 
-void replication_section(InfoText& info, const ReplicaStatus& status) {
+/// Every server takes writes. Clients such as GLIDE send none to a server that is not `master`
+/// here. ROLE and `raft_role` tell which one leads.
+void replication_section(InfoText& info, const ServerContext& server, const ReplicaStatus& status) {
   if (!info.section("Replication")) return;
-  const bool leads = status.role == Role::leader;
-  info.line("role", leads ? "master" : "slave");
-  if (leads) {
-    info.line("connected_slaves", status.followers);
-  } else {
-    const auto [host, port] = parts_of(status.leader_client_address);
+  info.line("role", "master");
+  info.line("connected_slaves", status.followers);
+  if (status.role != Role::leader) {
+    const Topology topology = server.discovery->topology(status);
+    const auto [host, port] = topology.leader ? topology.leader->address : HostPort{};
     info.line("master_host", host);
     info.line("master_port", port);
     info.line("master_link_status", status.leader ? "up" : "down");
@@ -197,7 +199,7 @@ void server_info(Session& session, kv::Args args) {
   memory_section(info, server);
   persistence_section(info, server);
   stats_section(info, server, status);
-  replication_section(info, status);
+  replication_section(info, server, status);
   raft_section(info, status);
   commands_section(info, server.counters.by_command);
   errors_section(info, server.counters.by_command);

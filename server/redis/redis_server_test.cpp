@@ -111,9 +111,10 @@ TEST_F(RedisServerTest, AnswersWhatClientsAskWhenTheyConnect) {
   EXPECT_EQ(ask(client, "ROLE\r\n"), "*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n");
   EXPECT_EQ(ask(client, "SELECT 0\r\n"), "+OK\r\n");
   replica->now.role = Role::follower;
+  replica->now.leader = Server{.id = {"n2"}};
   replica->now.leader_client_address = "10.0.0.2:7400";
   EXPECT_EQ(ask(client, "ROLE\r\n"),
-            "*5\r\n$5\r\nslave\r\n$8\r\n10.0.0.2\r\n:7400\r\n$7\r\nconnect\r\n:0\r\n");
+            "*5\r\n$5\r\nslave\r\n$8\r\n10.0.0.2\r\n:7400\r\n$9\r\nconnected\r\n:0\r\n");
 }
 
 TEST_F(RedisServerTest, ARefusedHelloChangesNothing) {

@@ -5,6 +5,7 @@
 
 #include "kv/integer.hpp"
 #include "proa/base/detail/ascii.hpp"
+#include "server/redis/discovery.hpp"
 #include "server/redis/error_text.hpp"
 #include "server/redis/server_command.hpp"
 #include "server/redis/session.hpp"
@@ -32,7 +33,8 @@ void role(Session& session, kv::Args) {
     out.integer(offset);
     return out.array(0);
   }
-  const auto [host, port] = parts_of(status.leader_client_address);
+  const Topology topology = session.server->discovery->topology(status);
+  const auto [host, port] = topology.leader ? topology.leader->address : HostPort{};
   out.array(5);
   out.bulk("slave");
   out.bulk(host);
