@@ -25,16 +25,18 @@ void on_loop(Runtime& runtime, Fn<void()> task) { runtime.run_on_loop(task); }
 
 std::shared_ptr<kv::Store> make_store(const std::shared_ptr<Runtime>& runtime,
                                       std::uint64_t capacity,
-                                      const std::shared_ptr<Fn<void(Error)>>& failed) {
+                                      const std::shared_ptr<Fn<void(Error)>>& failed,
+                                      std::shared_ptr<Logger> logger) {
   auto stopped = [weak = std::weak_ptr{runtime}, failed](Error why) {
     if (const auto alive = weak.lock())
       alive->loop().post([failed, why = std::move(why)] { (*failed)(why); });
   };
   // The runtime outlives the node and the replica, which alone run commands.
-  return std::make_shared<kv::Store>(kv::Store::Options{
-      .stopped = std::move(stopped), .capacity = capacity, .clock = [clock = runtime.get()] {
-        return clock->now();
-      }});
+  return std::make_shared<kv::Store>(
+      kv::Store::Options{.stopped = std::move(stopped),
+                         .capacity = capacity,
+                         .clock = [clock = runtime.get()] { return clock->now(); },
+                         .logger = std::move(logger)});
 }
 
 }  // namespace
@@ -219,7 +221,7 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   disk_bytes_ = storage.logs->disk_bytes();
   failed_ = std::make_shared<Fn<void(Error)>>(std::move(failed));
   const MemoryLimits limits = memory_limits(settings_.memory_limit);
-  store_ = make_store(runtime_, limits.capacity, failed_);
+  store_ = make_store(runtime_, limits.capacity, failed_, logger_);
   const auto memory = std::make_shared<MemoryBudget>(store_, limits);
   forward_writes(config, memory);
   const std::shared_ptr<CallPort> calls = calls_->port();
