@@ -154,8 +154,7 @@ constexpr auto kConnectionCommands = std::to_array<ServerCommand>({
       .syntax = "arguments?(protover:integer auth=AUTH?(username password) "
                 "clientname:string=SETNAME?)",
       .summary = "Chooses the protocol of the connection."},
-     hello,
-     kAlone},
+     hello},
     {{.name = "ping",
       .arity = -1,
       .flags = kv::kFast,

@@ -116,7 +116,8 @@ bool Dispatcher::is_paused(const ChosenCommand& chosen) const {
 
 bool Dispatcher::fits_batch(const resp::Request& request, const ChosenCommand& chosen) const {
   if (!batch_.has_open_requests() || is_queued(chosen)) return true;
-  const bool runs_alone = chosen.has(kAlone) || chosen.row->has(kv::kBlocking) ||
+  const bool may_log_in = chosen.row == hello_ && request.arguments.size() > 4;
+  const bool runs_alone = chosen.has(kAlone) || may_log_in || chosen.row->has(kv::kBlocking) ||
                           chosen.row == watch_ || (executes(chosen) && session_.watched.size() > 0);
   const std::size_t bytes = batch_.request_bytes() + request.bytes + queued_bytes_of(chosen);
   return !runs_alone && bytes <= ClientBatch::kBytesMax;
@@ -194,7 +195,7 @@ void Dispatcher::run(const resp::Request& request, const ChosenCommand& chosen) 
 void Dispatcher::run_own(const resp::Request& request, const ChosenCommand& chosen) {
   run_command(*chosen.row, session_, request.arguments);
   if (session_.later == nullptr) return pass_reply();
-  PROA_ASSERT(chosen.has(kAlone));
+  PROA_ASSERT(!batch_.has_open_requests());
   batch_.add(batched(request, BatchedRequest::Kind::command), *chosen.row, session_.context(),
              request.arguments, owner_of(request));
   batch_.seal();

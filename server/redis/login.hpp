@@ -14,8 +14,8 @@ struct Credentials {
   std::string_view password = {};
 };
 
-/// For a command with kAlone. Replies an error, or runs `logged_in` to write the reply; both now or
-/// later. After a failure, a client that has logged in before stays so.
+/// For a command that runs alone. Replies an error, or runs `logged_in` to write the reply; both
+/// now or later. After a failure, a client that has logged in before stays so.
 void log_in(Session& session, const Credentials& credentials, Fn<void(Session&)> logged_in);
 /// Whether log_in would succeed in a transaction.
 bool logs_in_at_once(const Session& session, const Credentials& credentials);

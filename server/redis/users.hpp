@@ -70,7 +70,8 @@ class Users final : public ClientObserver, public std::enable_shared_from_this<U
   FailedLogins failed_logins_ = {};
 };
 
-/// For a command with kAlone. `then` runs after Users::catch_up, unless the connection has ended.
+/// For a command that runs alone. `then` runs after Users::catch_up, unless the connection has
+/// ended.
 using WhenCaughtUp = Fn<void(Session&, const Result<void>&, ReplyDone)>;
 void reply_when_caught_up(Session& session, WhenCaughtUp then);
 

@@ -51,6 +51,9 @@ TEST_F(WithAnn, CommandsKeysAndChannelsAreChecked) {
 
 TEST_F(WithAnn, APipelineKeepsTheOrderOfLoginsAndChanges) {
   expect(c, {{"GET b; AUTH ann pw; GET b", std::string{"$-1 +OK "} + kNoKey},
+             {"RESET; GET b; HELLO 2 AUTH ann wrong; GET b",
+              std::string{"+RESET $-1 "} + kWrong + " $-1"},
+             {"AUTH ann pw", "+OK"},
              {"ACL SETUSER ann ~b; GET b; ACL SETUSER ann resetkeys; GET b",
               std::string{"+OK $-1 +OK "} + kNoKey}});
 }
@@ -171,11 +174,13 @@ TEST_F(WithAnn, NoPasswordReachesAnEntryOrAnotherClient) {
 }
 
 TEST_F(WithAnn, AScriptHasTheRightsOfItsSender) {
-  constexpr std::string_view kDeletes = R"lua(EVAL "return redis.call('del','a1')" 0)lua";
-  EXPECT_THAT(say(b, std::string{kDeletes} + "; AUTH default x; " + std::string{kDeletes}),
+  say(a, "ACL SETUSER ann -strlen");
+  constexpr std::string_view kReads = R"lua(EVAL_RO "return redis.call('strlen','a1')" 0)lua";
+  EXPECT_THAT(say(b, std::string{kReads} + "; AUTH default x; " + std::string{kReads}),
               AllOf(StartsWith("-ERR ACL failure in script: User ann has no permissions to run"),
                     ::testing::EndsWith("+OK :0")));
-  EXPECT_THAT(say(a, "ACL LOG"), HasSubstr("reason command context lua object del username ann"));
+  EXPECT_THAT(say(a, "ACL LOG"),
+              HasSubstr("reason command context lua object strlen username ann"));
 }
 
 TEST_F(WithAnn, GenpassGivesAnotherPasswordEachTime) {
@@ -251,6 +256,18 @@ TEST_F(WithFlag, ManyGuessesThatDoNotWaitStopAllChecksForAWhile) {
   EXPECT_THAT(say(guesses + "; AUTH flag; EXEC"), ::testing::EndsWith("try again later"));
   run_for(1s);
   EXPECT_EQ(say("AUTH flag"), "+OK");
+}
+
+TEST_F(WithFlag, AnOperatorUnlocksTheDefaultUserOnlyForThisMachine) {
+  EXPECT_EQ(say("AUTH flag; ACL SETUSER default reset"), "+OK +OK");
+  server.reset();
+  Access access = Access::with_password("flag");
+  access.unlock_default_user();
+  start({.access = access});
+  EXPECT_EQ(say("AUTH flag"), kWrong);
+  const auto others = std::exchange(client_streams, streams.layer(client_runtime, {"127.0.0.1:1"}));
+  EXPECT_EQ(say("PING; AUTH flag; ACL SETUSER default on nopass +@all"),
+            std::string{kNoLogin} + " +OK +OK");
 }
 
 TEST(FailedLogins, OnlyNewGuessesBuildUpABacklog) {

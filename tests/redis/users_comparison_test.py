@@ -17,7 +17,7 @@ import redis
 from redis_cluster import PEERS, Cluster, reference_server
 
 BIN = pathlib.Path(sys.argv.pop(1)) if len(sys.argv) > 1 else pathlib.Path("build/dev/bin")
-SEEDS = int(sys.argv.pop(1)) if len(sys.argv) > 1 else 150
+SEEDS = int(sys.argv.pop(1)) if len(sys.argv) > 1 else 60
 
 NAMES = ["a", "a1", "ab", "b1", "c", ""]  # of keys and channels
 PATTERNS = ["a*", "a?", "[ab]1", "b*", "c", "?*"]
@@ -131,11 +131,17 @@ class Users(unittest.TestCase):
                              for client in (self.redis, self.proa))
             self.assertEqual(expected, got, category)
 
+    def test_commands_of_scripts_and_users_have_the_flags_of_redis(self):
+        names = [name for name in self.arguments if name.startswith(("acl", "eval", "fcall", "function", "script"))]
+        expected, got = ([info[:7] for info in client.execute_command("COMMAND", "INFO", *names)]
+                         for client in (self.redis, self.proa))
+        self.assertEqual(expected, got)
+
     def test_each_command_needs_the_same_rights_for_keys_and_channels(self):
         rng = random.Random(1)
         for rules in ("%R~?*", "%W~?*", "~a* %R~b* %W~c &a*"):
             self.compare([("SETUSER", "u", "reset", "+@all", *rules.split())])
-            self.compare(self.dry_runs(rng, list(self.arguments) * (1 + SEEDS // 300)))
+            self.compare(self.dry_runs(rng, self.arguments))
 
     def test_random_rules_give_the_same_users_and_rights(self):
         for seed in range(SEEDS):

@@ -54,6 +54,17 @@ TEST_F(ClusterWithUsers, AServerThatLagsForwardsNothingByOldRights) {
   EXPECT_EQ(say(client, leader(), {"EXISTS", "k"}), "0");
 }
 
+TEST_F(ClusterWithUsers, AScriptFromAFollowerHasTheRightsOfItsUser) {
+  ASSERT_EQ(say(ann, follower(), {"AUTH", "ann", "pw"}), "OK");
+  const SimClient::Arguments script{"EVAL", "return redis.call('incr', 'n')", "0"};
+  for (const auto& [rule, reply] : {std::pair{"-get", "1"}, {"-incr", "ERR ACL failure"}}) {
+    delay_applying(follower(), 100ms);
+    ASSERT_EQ(say(client, leader(), {"ACL", "SETUSER", "ann", rule}), "OK");
+    EXPECT_THAT(say(ann, follower(), script), StartsWith(reply));
+  }
+  EXPECT_EQ(say(client, leader(), {"GET", "n"}), "1");
+}
+
 TEST_F(ClusterWithUsers, ChangesOfOtherUsersLoseAndDoubleNoWrite) {
   ASSERT_EQ(say(ann, follower(), {"AUTH", "ann", "pw"}), "OK");
   for (int round = 1; round <= 20; ++round) {
