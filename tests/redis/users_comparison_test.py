@@ -20,6 +20,7 @@ BIN = pathlib.Path(sys.argv.pop(1)) if len(sys.argv) > 1 else pathlib.Path("buil
 SEEDS = int(sys.argv.pop(1)) if len(sys.argv) > 1 else 60
 
 NAMES = ["a", "a1", "ab", "b1", "c", ""]  # of keys and channels
+BY_OPTIONS = ["set", "bitfield", "delex", "sort", "georadius"]  # their options choose keys or rights
 PATTERNS = ["a*", "a?", "[ab]1", "b*", "c", "?*"]
 WORDS = ("on off nopass resetpass reset clearselectors skip-sanitize-payload sanitize-payload >p >q <p "
          f"#{hashlib.sha256(b'q').hexdigest()} !{hashlib.sha256(b'q').hexdigest()}").split()
@@ -141,7 +142,7 @@ class Users(unittest.TestCase):
         rng = random.Random(1)
         for rules in ("%R~?*", "%W~?*", "~a* %R~b* %W~c &a*"):
             self.compare([("SETUSER", "u", "reset", "+@all", *rules.split())])
-            self.compare(self.dry_runs(rng, self.arguments))
+            self.compare(self.dry_runs(rng, [*self.arguments, *BY_OPTIONS * 25]))
 
     def test_random_rules_give_the_same_users_and_rights(self):
         for seed in range(SEEDS):
@@ -153,7 +154,7 @@ class Users(unittest.TestCase):
     def test_other_subcommands_and_wrong_arguments(self):
         self.compare(line.split() for line in (
             "WHOAMI; CAT nosuch; CAT a b; GENPASS 0; GENPASS 4097; GENPASS x; GENPASS 1 2; LOG x; LOG -1; LOG 1 2;"
-            "LOG RESET; DELUSER default; DELUSER nobody; GETUSER nobody; GETUSER default; DRYRUN nobody get a;"
+            "LOG RESET; DELUSER default; DELUSER absent; GETUSER absent; GETUSER default; DRYRUN absent get a;"
             "DRYRUN default nosuch; DRYRUN default get; DRYRUN default config foo; SETUSER v (+get; FOO").split(";"))
 
 

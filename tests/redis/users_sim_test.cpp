@@ -93,7 +93,7 @@ TEST_F(ClusterWithUsers, ClientsOfADeletedUserAreSoonDisconnectedOnAllServers) {
   EXPECT_EQ(closed, 2);
 }
 
-TEST_F(ClusterWithUsers, AServerThatIsCutOffLetsNobodyLogInAndAnswersProbes) {
+TEST_F(ClusterWithUsers, AServerThatIsCutOffRefusesLoginsAndAnswersProbes) {
   const std::size_t alone = follower();
   ASSERT_EQ(say(ann, alone, {"AUTH", "ann", "pw"}), "OK");
   for (const std::size_t peer : {leader(), other_follower()}) {
