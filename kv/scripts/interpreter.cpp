@@ -105,7 +105,9 @@ class Interpreter::Machine {
         globals_ = luaL_ref(lua, LUA_REGISTRYINDEX);
       }
       lua::reset_libraries(lua);
-      random_.bits = call.random.next();
+      // Call::random gives the same numbers after each start of a server.
+      const auto now = static_cast<std::uint64_t>(call.keys.now().milliseconds);
+      random_.bits = Random{call.random.next() ^ now}.next();
       work(lua);
     });
   }

@@ -73,6 +73,13 @@ TEST_F(Sandbox, SettingsOfLibrariesEndWithTheScript) {
             "1");
 }
 
+TEST_F(Sandbox, TheNextLeaderDoesNotRepeatTheRandomNumbers) {
+  const Words draw{"EVAL", "return math.random(1e9)", "0"};
+  TestStore next_leader;
+  next_leader.pass(1);
+  EXPECT_NE(redis(draw), next_leader(draw));
+}
+
 TEST_F(Sandbox, BytecodeIsNotLoaded) {
   EXPECT_TRUE(has_part(eval("\x1BLJ\x02\x0A"), "unexpected symbol"));
   EXPECT_TRUE(has_part(eval(R"(return select(2, loadstring('\27LJ\2\10')))"), "unexpected symbol"));
