@@ -207,6 +207,7 @@ BatchRunner::Outcome BatchRunner::run(const Batch& batch, std::size_t position, 
 Keyspace::Needs BatchRunner::run_script(const Batch& batch, const Batch::Step& step,
                                         Keyspace::Turn turn) {
   if (turn.index == LogIndex{}) {
+    if (step.command->is_entry()) return {.log = true};
     const ScriptRunner::Outcome outcome = scripts_.run({batch, step, turn, commands_});
     turn.reply->raw(outcome.reply.joined());
     return outcome.needs;

@@ -183,6 +183,32 @@ TEST_F(ADraft, TakesBackAScriptThatAddsDataAboveTheCapacity) {
   EXPECT_EQ(store(eval("return redis.call('del', 'old')")), "1");
 }
 
+TEST_F(ADraft, CountsTheOldValuesThatItHoldsForAllScriptsOfATransaction) {
+  store("SETRANGE long 100000 a");
+  store.store.set_script_memory({.capacity = 250'000});
+  for (const char* const body : {"redis.call('del', 'long') redis.call('setrange', 'long', 1e5, 1)",
+                                 "for i = 1, 5 do redis.call('bitop', 'not', 'long', 'long') end",
+                                 "redis.call('set', 'long', ('x'):rep(1e5))"}) {
+    const Words script = eval(body);
+    const Replies replies = store.as_entry(transaction({script, script}));
+    EXPECT_FALSE(replies.is_error(0)) << body;
+    EXPECT_TRUE(replies.text_of(1).starts_with("-OOM")) << body;
+  }
+}
+
+TEST_F(ADraft, LetsAKnownScriptChangeACounterAboveTheCapacity) {
+  const Words script = eval("return redis.call('incr', 'n')");
+  store(script);
+  store.store.set_script_memory({.capacity = 1});
+  EXPECT_EQ(store(script), "2");
+}
+
+TEST_F(ADraft, IsNeededForAScriptThatMayWrite) {
+  const Replies replies = store.as_read(store.batch_of({eval("redis.call('lpush', 'k', 'v')")}));
+  EXPECT_EQ(replies.end, Replies::End::needs_log);
+  EXPECT_TRUE(replies.all.empty());
+}
+
 TEST_F(ADraft, BoundsTheReplyToAnInnerCommand) {
   store("SETRANGE long 1000000 a");
   const std::string reply = store(

@@ -63,11 +63,10 @@ ScriptRunner::Outcome ScriptRunner::run(const Script& script) {
     const Keyspace::Turn turn{
         .now = script.turn.now, .database = script.step.context.database, .reply = &reply};
     const Args args = script.batch.args_of(script.step);
-    outcome.needs = outer_.run(*script.step.command, args, turn, 0, this).needs;
+    outer_.run(*script.step.command, args, turn, 0, this);
   }
   end(outcome.reply);
-  outcome.needs.log |= needs_.log;
-  outcome.needs.later_time |= needs_.later_time;
+  outcome.needs = needs_;
   if (options_.clock) outcome.microseconds = whole_microseconds(now() - start_);
   script_ = nullptr;
   return outcome;
@@ -76,13 +75,17 @@ ScriptRunner::Outcome ScriptRunner::run(const Script& script) {
 void ScriptRunner::begin(const Script& script) {
   script_ = &script;
   start_ = now();
-  if (!std::exchange(has_deadline_, true))
+  const bool is_first = !std::exchange(has_deadline_, true);
+  if (is_first)
     deadline_ = start_ + std::chrono::milliseconds{databases_.settings->script_milliseconds_max};
   end_ = start_ < deadline_ ? ScriptEnd::none : ScriptEnd::out_of_time;
   has_mark_ = false;
   needs_ = {};
-  memory_ = control_.memory.copy();
-  bytes_at_start_ = databases_.bytes();
+  const ScriptMemory memory = control_.memory.copy();
+  const std::uint64_t bytes = databases_.bytes();
+  lacks_memory_ = bytes > memory.limit;
+  capacity_ = std::min(memory.capacity, options_.capacity);
+  bytes_at_start_ = is_first ? bytes : std::max(bytes, bytes_at_start_ + added_bytes_);
   added_bytes_ = 0;
 }
 
@@ -129,13 +132,12 @@ void ScriptRunner::run(const Command& command, Context context, Args args, Reply
   const InnerReplyMark start{reply};
   ReplyWriter writer{context.protocol, &reply, start.text + kInnerReplyBytesMax};
   if (end_ != ScriptEnd::none) return writer.error(error_of(end_));
-  if (command.is_entry() && script_->step.command->has(kReadOnly))
-    return writer.error("ERR Write commands are not allowed from read-only scripts.");
 
   Draft* const draft = script_->draft;
-  const bool may_write = draft != nullptr && command.is_entry();
+  const bool may_write = command.is_entry();
+  PROA_ASSERT(!may_write || (draft != nullptr && script_->step.command->is_entry()));
   if (may_write && !std::exchange(has_mark_, true)) draft->journal.mark();
-  const std::uint64_t bytes_before = may_write ? databases_.bytes() : 0;
+  const std::uint64_t bytes_before = may_write ? bytes_with_replaced() : 0;
   Keyspace::Turn turn = script_->turn;
   if (!may_write) turn.index = {};  // as a read, since it has no position in the entry
   turn.database = context.database;
@@ -166,9 +168,12 @@ void ScriptRunner::add_write(Context context, Args args, std::uint64_t bytes_bef
   }
   script_->draft->writes.add({.database = context.database, .is_of_script = true}, args);
   // A deletion makes no room: the journal holds the old value.
-  added_bytes_ += std::max(databases_.bytes(), bytes_before) - bytes_before;
-  const std::uint64_t capacity = std::min(memory_.capacity, options_.capacity);
-  if (added_bytes_ > 0 && bytes_at_start_ + added_bytes_ > capacity) end_ = ScriptEnd::out_of_room;
+  added_bytes_ += std::max(bytes_with_replaced(), bytes_before) - bytes_before;
+  if (added_bytes_ > 0 && bytes_at_start_ + added_bytes_ > capacity_) end_ = ScriptEnd::out_of_room;
+}
+
+std::uint64_t ScriptRunner::bytes_with_replaced() const {
+  return databases_.bytes() + script_->draft->journal.replaced_bytes();
 }
 
 void ScriptRunner::undo() {

@@ -51,7 +51,7 @@ class ScriptRunner final : private ScriptHost {
     const Batch::Step& step;
     Keyspace::Turn turn;      ///< has the index, the time and the origin
     CommandRunner& commands;  ///< runs the inner ones
-    Draft* draft = nullptr;   ///< nullptr in a read
+    Draft* draft = nullptr;   ///< nullptr in a read, which runs only commands with kReadOnly
   };
   struct Outcome {
     ReplyBytes reply = {};
@@ -63,7 +63,7 @@ class ScriptRunner final : private ScriptHost {
   ~ScriptRunner() override;
 
   Instant now() { return options_.clock ? options_.clock() : counted_time_; }
-  /// The next script is the first of those that share one time limit.
+  /// The next script is the first of those that share their limits of time and memory.
   void begin_transaction() { has_deadline_ = false; }
   /// A script that must end changes nothing, and its reply is an error. Only an error may exceed
   /// Draft::bytes_max.
@@ -76,13 +76,14 @@ class ScriptRunner final : private ScriptHost {
   void undo() override;
   ScriptEnd must_end() override;
   std::string error_of(ScriptEnd why) const override;
-  bool lacks_memory() const override { return bytes_at_start_ > memory_.limit; }
+  bool lacks_memory() const override { return lacks_memory_; }
   void log(LogLevel level, std::string_view text) override;
 
   void begin(const Script& script);
   void end(ReplyBytes& reply);
   void add_write(Context context, Args args, std::uint64_t bytes_before);
   std::size_t room() const;
+  std::uint64_t bytes_with_replaced() const;
 
   Databases& databases_;
   ScriptControl& control_;
@@ -103,8 +104,9 @@ class ScriptRunner final : private ScriptHost {
   bool has_mark_ = false;
   ScriptEnd end_ = ScriptEnd::none;
   Keyspace::Needs needs_ = {};
-  ScriptMemory memory_ = {};
-  std::uint64_t bytes_at_start_ = 0;
+  bool lacks_memory_ = false;
+  std::uint64_t capacity_ = 0;
+  std::uint64_t bytes_at_start_ = 0;  ///< with what the journal holds for its transaction
   std::uint64_t added_bytes_ = 0;
 };
 

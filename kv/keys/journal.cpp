@@ -36,6 +36,12 @@ void TableJournal::keep(KeyView key, Shared<Record>& record) {
                         Kept{std::exchange(record, {}), is_counted});
 }
 
+/// Small ones do not count, so that a script can still change a counter on a full server.
+void TableJournal::count_replaced(KeyView key, const Record& record) {
+  const std::uint64_t bytes = record.bytes();
+  if (bytes > Record::kShortTextBytesMax && !has(key)) *replaced_bytes_ += bytes;
+}
+
 std::size_t TableJournal::owners_of(std::string_view text) const {
   const auto found = owners_.find(address_in_text(text.data()));
   return found == owners_.end() ? 0 : found->second;
@@ -105,6 +111,7 @@ void Journal::attach(Table& table) {
   Mark& last = marks_.back();
   table.journal_ = last.tables.emplace_back(std::make_unique<TableJournal>(table, owners_)).get();
   table.journal_->pages_ = &last.pages;
+  table.journal_->replaced_bytes_ = &replaced_bytes_;
 }
 
 void Journal::detach() {

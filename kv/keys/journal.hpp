@@ -29,6 +29,8 @@ class TableJournal {
   bool has(KeyView key) const;
   /// `record` leaves the table; it is empty for a new key. Takes it unless has(key).
   void keep(KeyView key, Shared<Record>& record);
+  /// `record` is about to be replaced by a value that shares nothing with it.
+  void count_replaced(KeyView key, const Record& record);
   /// Of the long string `text`. They do not hinder a change in place after keep_bytes.
   std::size_t owners_of(std::string_view text) const;
   /// The bytes from `first` to before `end` are about to change.
@@ -75,6 +77,7 @@ class TableJournal {
   Keys keys_;
   /// By their addresses. They belong to the mark, since a string may move to another table.
   std::map<std::uintptr_t, Page>* pages_ = nullptr;
+  std::uint64_t* replaced_bytes_ = nullptr;  ///< of the Journal
   LogIndex last_change_;
   LogIndex swapped_at_;
   std::uint64_t expired_;
@@ -96,6 +99,9 @@ class Journal {
   void mark();
   void undo();  ///< takes back the changes since the last mark, which stays
 
+  /// Of the large values that were overwritten and that it holds. `undo` does not lower it.
+  std::uint64_t replaced_bytes() const { return replaced_bytes_; }
+
   void attach(Table& table);  ///< Databases calls it before each change
 
  private:
@@ -110,6 +116,7 @@ class Journal {
   Databases& databases_;
   JournalOwners owners_ = {};
   std::deque<Mark> marks_ = {};
+  std::uint64_t replaced_bytes_ = 0;
 };
 
 }  // namespace proa::kv

@@ -104,12 +104,15 @@ const Record& Table::put(KeyView key, std::string_view text, LogIndex index, Uni
       return stamp(record, index);
     }
   }
+  if (journal_ != nullptr && place != nullptr) journal_->count_replaced(key, **place);
   return stamp(install(key, place, Record::make(key.text, text, deadline)), index);
 }
 
 const Record& Table::put(KeyView key, Value value, LogIndex index, UnixTime deadline) {
   Shared<Record> record = Record::make(key.text, std::move(value), deadline);
-  return stamp(install(key, place_of(key), std::move(record)), index);
+  Shared<Record>* const place = place_of(key);
+  if (journal_ != nullptr && place != nullptr) journal_->count_replaced(key, **place);
+  return stamp(install(key, place, std::move(record)), index);
 }
 
 void Table::set_deadline(KeyView key, LogIndex index, UnixTime deadline) {
