@@ -24,8 +24,10 @@ BY_OPTIONS = ["set", "bitfield", "delex", "sort", "georadius"]  # their options 
 PATTERNS = ["a*", "a?", "[ab]1", "b*", "c", "?*"]
 WORDS = ("on off nopass resetpass reset clearselectors skip-sanitize-payload sanitize-payload >p >q <p "
          f"#{hashlib.sha256(b'q').hexdigest()} !{hashlib.sha256(b'q').hexdigest()}").split()
-SELECTOR_WORDS = "allkeys ~* resetkeys allchannels &* resetchannels allcommands NoCommands +@all +@all -@all".split()
-ODD = "x + +nosuch -@nosuch %X~a %~a %RR~a #12 +get| +config|nosuch +config|get|x -select|0 +select|0 +GET|a (on) ()".split()
+SELECTOR_WORDS = ("allkeys ~* resetkeys allchannels &* resetchannels "
+                  "allcommands NoCommands +@all +@all -@all").split()
+ODD = ("x + +nosuch -@nosuch %X~a %~a %RR~a #12 +get| +config|nosuch +config|get|x "
+       "-select|0 +select|0 +GET|a (on) ()").split()
 
 
 def raw_client(**address):
@@ -92,12 +94,14 @@ class Users(unittest.TestCase):
         cls.redis = raw_client(unix_socket_path=cls.enterClassContext(reference_server()))
         cls.proa = raw_client(port=cluster.client_ports[(cluster.leader() + 1) % 3])
         known = arguments_by_command(cls.redis)
-        cls.arguments = {name: parts for name, parts in sorted(arguments_by_command(cls.proa).items()) if name in known}
+        own = arguments_by_command(cls.proa)
+        cls.arguments = {name: own[name] for name in sorted(own.keys() & known.keys())}
         cls.categories = cls.redis.execute_command("ACL", "CAT")
 
     def compare(self, commands):
         commands = [("ACL", *command) for command in commands]
-        for command, expected, got in zip(commands, ask(self.redis, commands), ask(self.proa, commands), strict=True):
+        replies = (ask(client, commands) for client in (self.redis, self.proa))
+        for command, expected, got in zip(commands, *replies, strict=True):
             if "option of SORT denied" in str(got) and expected == "OK":
                 continue  # Redis refuses it only when it runs
             self.assertEqual(expected, got, command)
@@ -133,7 +137,8 @@ class Users(unittest.TestCase):
             self.assertEqual(expected, got, category)
 
     def test_commands_of_scripts_and_users_have_the_flags_of_redis(self):
-        names = [name for name in self.arguments if name.startswith(("acl", "eval", "fcall", "function", "script"))]
+        families = ("acl", "eval", "fcall", "function", "script")
+        names = [name for name in self.arguments if name.startswith(families)]
         expected, got = ([info[:7] for info in client.execute_command("COMMAND", "INFO", *names)]
                          for client in (self.redis, self.proa))
         self.assertEqual(expected, got)
@@ -148,14 +153,16 @@ class Users(unittest.TestCase):
         for seed in range(SEEDS):
             rng = random.Random(seed)
             with self.subTest(seed=seed):
-                self.compare([("DELUSER", "u"), ("SETUSER", "u"), *(("SETUSER", "u", *self.rules(rng)) for _ in range(3)),
-                              ("LIST",), ("GETUSER", "u"), *self.dry_runs(rng, rng.sample(list(self.arguments), 20))])
+                changes = [("SETUSER", "u", *self.rules(rng)) for _ in range(3)]
+                self.compare([("DELUSER", "u"), ("SETUSER", "u"), *changes, ("LIST",), ("GETUSER", "u"),
+                              *self.dry_runs(rng, rng.sample(list(self.arguments), 20))])
 
     def test_other_subcommands_and_wrong_arguments(self):
         self.compare(line.split() for line in (
-            "WHOAMI; CAT nosuch; CAT a b; GENPASS 0; GENPASS 4097; GENPASS x; GENPASS 1 2; LOG x; LOG -1; LOG 1 2;"
-            "LOG RESET; DELUSER default; DELUSER absent; GETUSER absent; GETUSER default; DRYRUN absent get a;"
-            "DRYRUN default nosuch; DRYRUN default get; DRYRUN default config foo; SETUSER v (+get; FOO").split(";"))
+            "WHOAMI; CAT nosuch; CAT a b; GENPASS 0; GENPASS 4097; GENPASS x; GENPASS 1 2; LOG x; LOG -1;"
+            "LOG 1 2; LOG RESET; DELUSER default; DELUSER absent; GETUSER absent; GETUSER default;"
+            "DRYRUN absent get a; DRYRUN default nosuch; DRYRUN default get; DRYRUN default config foo;"
+            "SETUSER v (+get; FOO").split(";"))
 
 
 if __name__ == "__main__":
