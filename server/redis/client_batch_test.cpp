@@ -113,6 +113,62 @@ TEST_F(BatchOfAClient, HasAnUnknownOutcomeIfRepliesAreMissing) {
   }
 }
 
+kv::Replies so_many_ones(std::size_t count) {
+  kv::Replies replies;
+  for (; count > 0; --count) {
+    replies.bytes.text += ":1\r\n";
+    replies.close();
+  }
+  return replies;
+}
+
+TEST_F(BatchOfAClient, NamesItsUserOnlyIfItHasAScript) {
+  Client& client = begin();
+  for (const auto& [requests, user] : {std::pair{"EVAL s 0\r\n", "default"},
+                                       {"MULTI\r\nFCALL f 0\r\nEXEC\r\n", "default"},
+                                       {"INCR n\r\n", ""}}) {
+    send(client, requests);
+    kv::Batch batch;
+    ASSERT_TRUE(batch.decode(replica->writes.at(0).batch));
+    EXPECT_EQ(batch.user, user);
+    fail_open(refusal(Errc::busy, "busy"));
+  }
+}
+
+TEST_F(BatchOfAClient, WithAReadOnlyScriptIsAReadThatTheLoopDoesNotRun) {
+  Client& client = begin();
+  for (const char* const request : {"EVAL_RO s 0\r\n", "EVALSHA_RO s 0\r\n", "FCALL_RO f 0\r\n"}) {
+    send(client, request);
+    EXPECT_FALSE(replica->reads.at(0).is_fast) << request;
+    fail_open(refusal(Errc::busy, "busy"));
+  }
+}
+
+// A client such as go-redis would send all requests again if the first reply said TRYAGAIN.
+TEST_F(BatchOfAClient, SendsTheRequestsBehindACutAgainAndTellsTheirOwnOutcome) {
+  Client& client = begin();
+  send(client, "EVAL s 0\r\nPING\r\nEVAL s 0\r\nINCR n\r\nGET n\r\n");
+  for (int cut = 0; cut < 2; ++cut) {
+    std::exchange(replica->writes, {}).at(0).done(so_many_ones(1));
+    settle();
+  }
+  fail_open(refusal(Errc::busy, "busy"));
+  EXPECT_EQ(take_received(client),
+            ":1\r\n+PONG\r\n:1\r\n" + repeated("-TRYAGAIN not executed: busy\r\n", 2));
+  EXPECT_THAT(replica->write_batches, ElementsAre(4U, 3U, 2U));
+}
+
+TEST_F(BatchOfAClient, IsNotSentAgainIfItIsCutInATransactionOrHasNoScript) {
+  Client& client = begin();
+  for (const char* const requests :
+       {"MULTI\r\nEVAL s 0\r\nINCR n\r\nEXEC\r\n", "INCR n\r\nINCR n\r\n"}) {
+    send(client, requests);
+    std::exchange(replica->writes, {}).at(0).done(so_many_ones(1));
+    EXPECT_THAT(ask(client, ""), HasSubstr("-TIMEOUT outcome unknown"));
+  }
+  EXPECT_THAT(replica->write_batches, ElementsAre(2U, 2U));
+}
+
 TEST_F(BatchOfAClient, HasABlockingCommandAloneUnlessItIsInATransaction) {
   Client& client = begin();
   EXPECT_EQ(ask(client, "RPUSH l a\r\nBLPOP l 0\r\nMULTI\r\nBLPOP l 0\r\nEXEC\r\nLLEN l\r\n"),

@@ -26,7 +26,7 @@ namespace proa::server {
 //
 // Only followers of level 1 send queries, and get no replies to them. A query is u8 255 and bytes,
 // or u8 another kind, u32 number of keys, bytes each key. The kind 34 must not be reused.
-// subscriber_census.hpp has 35 and 36.
+// subscriber_census.hpp has 35 and 36, script_kills.hpp 37.
 
 inline constexpr std::uint8_t kCallRead = 33;
 

@@ -32,11 +32,13 @@ struct MemoryLimits {
 };
 
 /// Counts what a command will need from before it is appended until it is applied. The leader sees
-/// the commands of all servers, so its budget keeps the limit for all. Threads: the loop.
+/// the commands of all servers, so its budget keeps the limit for all. The need of a script is not
+/// known before it runs, so the store gets bounds for it. Threads: the loop.
 class MemoryBudget {
  public:
   struct Share {
     std::uint64_t bytes = 0;
+    bool has_script = false;
   };
   /// What the store tells about the data of the cluster.
   enum class View : std::uint8_t {
@@ -45,7 +47,7 @@ class MemoryBudget {
     of_follower     ///< it may be outdated, so only the commands under way count
   };
 
-  MemoryBudget(std::shared_ptr<const kv::Store> store, MemoryLimits limits)
+  MemoryBudget(std::shared_ptr<kv::Store> store, MemoryLimits limits)
       : store_(std::move(store)), limits_(limits) {}
 
   /// Never waits for the store. Errors: those of kv::Batch::decode.
@@ -68,16 +70,20 @@ class MemoryBudget {
   enum class Verdict : std::uint8_t { fits, later, never };
 
   Verdict judge(std::uint64_t sure_bytes, Share share) const;
+  Verdict judge_script() const;
+  void bound_scripts() const;
   std::uint64_t limit_by(const kv::Settings& settings) const;
   std::uint64_t bytes_max() const;
+  std::uint64_t peak_bytes_max() const;
   bool can_evict(const kv::Settings& settings) const;
 
-  std::shared_ptr<const kv::Store> store_;
+  std::shared_ptr<kv::Store> store_;
   MemoryLimits limits_;
   Fn<void()> on_change_ = {};
   kv::Batch decoded_ = {};  ///< keeps its memory
   std::uint64_t open_bytes_ = 0;
   std::uint64_t open_value_bytes_ = 0;  ///< no open command makes a larger value
+  std::size_t open_scripts_ = 0;        ///< batches
   View view_ = View::complete;
 };
 

@@ -85,6 +85,42 @@ TEST_F(Budget, TakesTheLimitOfTheClusterWithinTheCapacity) {
   EXPECT_EQ((MemoryBudget{{redis, &redis->store}, {.data = 7}}.limit()), 0U);
 }
 
+struct BudgetOfScripts : Budget {
+  /// Runs a script that adds a string. `fits`, `later` or `OOM`.
+  std::string add(const std::string& key, int bytes) {
+    if (std::string taken = take({"eval s 0"}); taken != "fits") return taken;
+    const std::string reply = (*redis)(kv::Words{
+        "eval", "#!lua flags=allow-oom\nreturn redis.call('setrange', KEYS[1], ARGV[1], 'x')", "1",
+        key, std::to_string(bytes)});
+    budget.give_back(last);
+    return reply.starts_with('-') ? reply.substr(1, 3) : "fits";
+  }
+};
+
+TEST_F(BudgetOfScripts, LetsThemExceedTheLimitButNotTheCapacity) {
+  int added = 0;
+  while (added < 30 && add("k" + std::to_string(added), 100'000) == "fits")
+    ++added;
+  EXPECT_EQ(added, 22);
+  EXPECT_LT(redis->store.bytes(), 2'400'000U);
+}
+
+TEST_F(BudgetOfScripts, LeavesRoomForOpenWritesAndForThoseThatComeMeanwhile) {
+  EXPECT_EQ(add("a", 1'500'000), "OOM");  // writes may still take 1'000'000
+  ASSERT_EQ(take({"setrange open 900000 x"}), "fits");
+  EXPECT_EQ(add("a", 1'000'000), "fits");
+  EXPECT_EQ(add("b", 500'000), "OOM");
+}
+
+TEST_F(BudgetOfScripts, HoldsThemBackUntilTheEvictionHasCaughtUp) {
+  run("config set maxmemory-policy allkeys-lru");
+  run("setrange a 1010000 x");
+  EXPECT_EQ(add("b", 100'000), "fits");
+  EXPECT_EQ(add("c", 1), "later");
+  run("del a");
+  EXPECT_EQ(add("c", 1), "fits");
+}
+
 TEST_F(Budget, OfANewLeaderTakesLittle) {
   budget.set_view(MemoryBudget::View::of_new_leader);
   EXPECT_EQ(take({"setrange a 1000 x"}), "fits");

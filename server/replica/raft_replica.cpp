@@ -9,12 +9,15 @@
 #include "server/replica/reads.hpp"
 #include "server/replica/reply_codec.hpp"
 #include "server/replica/request_errors.hpp"
+#include "server/replica/script_kills.hpp"
 #include "server/replica/subscriber_reports.hpp"
 
 namespace proa::server {
 namespace {
 
 constexpr Duration kCatchUpLimit = std::chrono::seconds{1};
+/// For a script with the default limit, the commands before it, and taking all of them back.
+constexpr Duration kScriptHangsAfter = std::chrono::seconds{3};
 
 StoreReads::OnLane fsm_lane_of(const std::shared_ptr<RaftView>& view) {
   return [weak = std::weak_ptr{view}, runtime = view->runtime](Fn<void()> task,
@@ -35,6 +38,7 @@ struct RaftReplica::Running {
   std::shared_ptr<Reads> reads = {};
   std::shared_ptr<FollowerReads> follower_reads = {};
   std::shared_ptr<SubscriberReports> subscribers = {};
+  std::unique_ptr<ScriptKills> kills = {};
   std::shared_ptr<Expirer> expirer = {};
   std::shared_ptr<Evictor> evictor = {};
   Subscription raft_events = {};
@@ -88,6 +92,7 @@ void RaftReplica::start() {
                                                    .interests = all.interests});
   all.follower_reads = std::make_shared<FollowerReads>(view, store_reads, all.interests);
   all.subscribers = std::make_shared<SubscriberReports>(view, all.level, parts_.calls);
+  all.kills = std::make_unique<ScriptKills>(view, all.level, parts_.calls);
   all.expirer = std::make_shared<Expirer>(view, all.writes);
   if (parts_.memory != nullptr) {
     all.evictor = std::make_shared<Evictor>(view, all.writes, parts_.memory);
@@ -99,6 +104,21 @@ void RaftReplica::start() {
     if (const auto self = weak.lock()) self->on_raft_event();
   });
   on_raft_event();
+  follow_script_limit();
+}
+
+/// A script may hold the fsm lane up to its limit, in a draft or in a query. That is no reason for
+/// the leader to hand over.
+void RaftReplica::follow_script_limit() {
+  ReloadableConfig config = raft().reloadable_config();
+  const Duration timeout = kScriptHangsAfter + raised_script_time(*settings());
+  if (config.draft_timeout == timeout && config.query_timeout == timeout) return;
+  config.draft_timeout = config.query_timeout = timeout;
+  const Result<void> reloaded = raft().reload(config);
+  if (reloaded || reloaded.error().code == Errc::shutdown) return;
+  parts_.runtime->start_timer(parts_.runtime->now() + kRetryPauseMax, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->follow_script_limit();
+  });
 }
 
 void RaftReplica::on_raft_event() {
@@ -109,6 +129,7 @@ void RaftReplica::on_raft_event() {
   running_->level->follow();
   running_->reads->follow();
   running_->subscribers->follow();
+  running_->kills->follow();
   running_->expirer->follow();
 }
 
@@ -128,6 +149,7 @@ void RaftReplica::set_view_of_memory(Term led) {
 }
 
 void RaftReplica::on_store_events(const kv::Events& events) {
+  if (events.changes_settings || events.has_gap) follow_script_limit();
   running_->interests->announce(events);
   if (listener_) listener_(events);
 }
@@ -152,6 +174,10 @@ void RaftReplica::confirm_subscribers(ReplyDone done) {
 
 void RaftReplica::count_subscribers(const SharedBytes& questions, ReplyDone done) {
   running_->subscribers->count(questions, std::move(done));
+}
+
+void RaftReplica::kill_script(Fn<void(Result<bool>)> done) {
+  running_->kills->kill(std::move(done));
 }
 
 void RaftReplica::write(Write write) { running_->writes->write(std::move(write)); }
@@ -241,6 +267,12 @@ void RaftReplica::serve(CallServer& server) {
         respond(self->running_->subscribers->census().on_call(kind, body));
       });
     }
+    server.on(kCallKillScript,
+              [weak = weak_from_this()](const CallHello&, const SharedBytes&, CallRespond respond) {
+                const auto self = weak.lock();
+                if (self == nullptr) return respond(fail(stopped_error()));
+                respond(self->running_->kills->on_call());
+              });
   };
   parts_.runtime->run_on_loop(task);
 }

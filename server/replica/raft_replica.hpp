@@ -25,8 +25,8 @@ struct RaftReplicaParts {
 };
 
 /// The replicated store behind the Raft node of this process. It connects its parts: Writes, Reads,
-/// FollowerReads, Interests, SubscriberReports, Expirer and Evictor. Threads: the loop, unless a
-/// function says otherwise.
+/// FollowerReads, Interests, SubscriberReports, ScriptKills, Expirer and Evictor. Threads: the
+/// loop, unless a function says otherwise.
 class RaftReplica final : public Replica, public std::enable_shared_from_this<RaftReplica> {
  public:
   /// Any thread but a lane, as is the destructor.
@@ -60,6 +60,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void set_subscribers(TopicKind kind, const std::string& name, std::uint32_t count) override;
   void confirm_subscribers(ReplyDone done) override;
   void count_subscribers(const SharedBytes& questions, ReplyDone done) override;
+  void kill_script(Fn<void(Result<bool>)> done) override;
 
  private:
   struct Running;
@@ -69,6 +70,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void start();
   void on_raft_event();
   void on_store_events(const kv::Events& events);
+  void follow_script_limit();
   void set_view_of_memory(Term led);
   void catch_up(Fn<void()> then);
 

@@ -19,11 +19,11 @@ class SubscriberCounts {
   /// The replies to an encoded batch of PUBLISH, SPUBLISH and PUBSUB. Errors: those of
   /// Batch::decode.
   Result<kv::Replies> answer(ByteView questions) const;
+  void answer(std::string_view command, kv::Args args, kv::ReplyWriter& out) const;
 
  private:
   void add(TopicKind kind, const std::string& name, std::int64_t more);
   std::int64_t count(TopicKind kind, std::string_view name) const;
-  void answer(std::string_view command, kv::Args args, kv::ReplyWriter& out) const;
   void write_names(TopicKind kind, kv::Args patterns, kv::ReplyWriter& out) const;
   void write_counts(TopicKind kind, kv::Args names, kv::ReplyWriter& out) const;
 

@@ -18,7 +18,7 @@ SubscriberReports::SubscriberReports(std::shared_ptr<const RaftView> view,
     : view_(std::move(view)), level_(std::move(level)), leader_(view_->runtime, std::move(calls)) {}
 
 void SubscriberReports::follow() {
-  census_.follow();
+  census_->follow();
   leader_.follow(view_->leads() ? std::nullopt : view_->status.leader);
   const Term term = view_->knows_leader() ? view_->status.term : Term{};
   if (std::exchange(term_, term) == term) return;
@@ -62,7 +62,7 @@ std::optional<Error> SubscriberReports::obstacle() const {
 
 void SubscriberReports::call(std::uint8_t kind, SharedBytes body, CallPeer::Done done) {
   if (std::optional<Error> why = obstacle()) return done(fail(*std::move(why)));
-  if (view_->leads()) return done(census_.on_call(kind, body));
+  if (view_->leads()) return done(census_->on_call(kind, body));
   leader_.call(kind, std::move(body), kCensusCallLimit, std::move(done));
 }
 

@@ -25,7 +25,7 @@ class SubscriberReports : public std::enable_shared_from_this<SubscriberReports>
                     std::shared_ptr<CallPort> calls);
 
   void follow();  ///< call it after each change of the view
-  SubscriberCensus& census() { return census_; }
+  SubscriberCensus& census() { return *census_; }
 
   // As the functions of Replica.
   void set(TopicKind kind, const std::string& name, std::uint32_t count);
@@ -42,7 +42,7 @@ class SubscriberReports : public std::enable_shared_from_this<SubscriberReports>
   std::shared_ptr<const RaftView> view_;
   std::shared_ptr<ClusterLevel> level_;
   LeaderPeer leader_;
-  SubscriberCensus census_{view_};
+  std::shared_ptr<SubscriberCensus> census_ = std::make_shared<SubscriberCensus>(view_);
   Term term_ = {};  ///< of the known leader
 
   ByTopic<std::uint32_t> own_ = {};      ///< none is 0

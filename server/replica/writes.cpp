@@ -99,7 +99,8 @@ Result<CommandWithExtensions> Writes::entry_of(Open& open, std::uint64_t level) 
 Result<bool> Writes::take_memory(Open& open) {
   if (memory_ == nullptr) return true;
   PROA_TRY(const kv::MemoryNeed need, memory_->need_of(open.write.batch));
-  if (!view_->leads() && view_->status.leader && !need.depends_on_store) return true;
+  if (!view_->leads() && view_->status.leader && !need.depends_on_store && !need.has_script)
+    return true;
   PROA_TRY(const auto share, memory_->take(need, open.write.batch.size()));
   open.share = share.value_or(MemoryBudget::Share{});
   return share.has_value();
