@@ -13,7 +13,9 @@ proa_executable(hiredis_client
 set(python ${PROJECT_SOURCE_DIR}/tools/python_tool -r ${CMAKE_CURRENT_SOURCE_DIR}/requirements.txt python)
 add_test(NAME redis.real_clients
          COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/real_clients_test.py ${PROJECT_BINARY_DIR}/bin)
-set_tests_properties(redis.real_clients PROPERTIES TIMEOUT 300)
+add_test(NAME redis.script_kill
+         COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/script_kill_test.py ${PROJECT_BINARY_DIR}/bin)
+set_tests_properties(redis.real_clients redis.script_kill PROPERTIES TIMEOUT 300)
 foreach(suite Sites LeaderDies Jobs)
   add_test(NAME redis.programs.${suite}
            COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${PROJECT_BINARY_DIR} ${suite})
@@ -30,10 +32,12 @@ proa_library(redis_sim
   LAYER   11
   DEPS    testing server_redis server_replica kv
   SOURCES campaign_commands.cpp campaign_digests.cpp campaign_faults.cpp campaign_jobs.cpp campaign_machines.cpp
-          campaign_messages.cpp campaign_restores.cpp campaign_stage.cpp campaign_tally.cpp client_history.cpp
-          expiring_key_model.cpp redis_campaign.cpp requests.cpp sim_client.cpp sim_service.cpp wall_clocks.cpp
+          campaign_messages.cpp campaign_restores.cpp campaign_scripts.cpp campaign_stage.cpp campaign_tally.cpp
+          client_history.cpp expiring_key_model.cpp redis_campaign.cpp requests.cpp scripted_requests.cpp sim_client.cpp
+          sim_service.cpp wall_clocks.cpp
   LINK    proa::random_commands
-  TESTS   cluster_sim_test.cpp expiring_key_model_test.cpp expiry_sim_test.cpp memory_sim_test.cpp)
+  TESTS   cluster_sim_test.cpp expiring_key_model_test.cpp expiry_sim_test.cpp memory_sim_test.cpp
+          scripts_sim_test.cpp)
 
 proa_executable(redis_campaign
   LAYER   11

@@ -64,7 +64,7 @@ void CampaignCommands::add_command(Group group, Pipeline& pipeline) {
   if (row->name == "swapdb") return pipeline.push_back({"SWAPDB", "2", draw_database()});
   const bool could_block = row->has(kv::kBlocking);
   if (could_block) pipeline.push_back({"MULTI"});
-  pipeline.push_back(words);
+  pipeline.push_back(stage_.scripted.command(words));
   if (could_block) pipeline.push_back({"EXEC"});
   if (words.size() > 1 && stage_.random.percent(8)) add_use_of_time(group, words[1], pipeline);
 }

@@ -31,6 +31,10 @@ class DigestedFsm final : public Fsm {
   Result<void> restore(ByteSource& source) override { return inner_->restore(source); }
   bool restore_detects_damage() const override { return inner_->restore_detects_damage(); }
   DigestTask digest() override { return inner_->digest(); }
+  bool needs_draft(ByteView command) const override { return inner_->needs_draft(command); }
+  void draft(std::span<const Committed> round, Drafts& drafts) override {
+    inner_->draft(round, drafts);
+  }
 
  private:
   std::shared_ptr<Fsm> inner_;

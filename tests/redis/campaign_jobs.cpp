@@ -25,6 +25,24 @@ bool is_text(const MaybeReply& reply, std::string_view start) {
   return reply && reply->text.starts_with(start);
 }
 
+bool has_job(const MaybeReply& reply) {
+  return result_of(reply) == RequestResult::done && reply->type != ReplyType::nil;
+}
+
+/// In two steps, as the scripts of job queues do.
+const char* const kMoveScript = R"(
+  local job = redis.call('LPOP', KEYS[1])
+  if job then redis.call('RPUSH', KEYS[2], job) end
+  return job)";
+
+/// It has the reply of `take`, but does not wait.
+kv::Words script_of(kv::Words take) {
+  if (take.front() == "BLMOVE") return {"EVAL", kMoveScript, "2", take[1], take[2]};
+  if (const auto block = std::ranges::find(take, "BLOCK"); block != take.end())
+    take.erase(block, block + 2);
+  return as_script(std::move(take));
+}
+
 }  // namespace
 
 CampaignJobs::CampaignJobs(CampaignStage& stage)
@@ -55,7 +73,7 @@ void CampaignJobs::push(std::size_t jobs) {
   while (pipeline.size() < jobs) {
     const std::string job = std::to_string(jobs_.size());
     jobs_.try_emplace(job);
-    pipeline.push_back(push_of(job));
+    pipeline.push_back(stage_.scripted.command(push_of(job)));
   }
   stage_.send(
       producer_, stage_.any_server(), pipeline,
@@ -92,10 +110,14 @@ void CampaignJobs::work_later(Worker worker) {
 void CampaignJobs::work(Worker worker) {
   const bool is_late = stage_.now() + kPatience >= faults_end_;
   const bool has_timeout = !is_late && stage_.random.percent(30);
+  kv::Words take = take_of(has_timeout ? stage_.random.between(1, kWaitMax) : 0);
+  if (!is_late && stage_.scripted.takes_next()) take = script_of(std::move(take));
   stage_.send(
-      *worker.client, worker.server,
-      {take_of(has_timeout ? stage_.random.between(1, kWaitMax) : 0)},
-      [this, worker](const MaybeReply& reply) { on_reply(worker, reply); },
+      *worker.client, worker.server, {take},
+      [this, worker, by_script = is_script(take)](const MaybeReply& reply) {
+        if (by_script && has_job(reply)) ++stage_.tally.jobs_taken_by_scripts;
+        on_reply(worker, reply);
+      },
       is_late ? kForEver : kPatience);
 }
 
@@ -106,8 +128,7 @@ void CampaignJobs::on_reply(Worker worker, const MaybeReply& reply) {
                        {kv::words_of("XGROUP CREATE jobs all 0 MKSTREAM")},
                        [this, worker](const MaybeReply&) { work_later(worker); });
   }
-  if (result_of(reply) != RequestResult::done || reply->type == ReplyType::nil)
-    return work_later(worker);
+  if (!has_job(reply)) return work_later(worker);
   const std::string id = note_taken(*reply);
   if (takes_one_more_) return;
   if (taking_ != Taking::xreadgroup) return work_later(worker);

@@ -14,9 +14,10 @@
 namespace proa::redis {
 
 /// A producer pushes numbered jobs, and two workers at each server wait for them. The seed chooses
-/// the command. No job is taken twice, and none that was refused. BLMOVE and XREADGROUP lose no
-/// acknowledged job; a pop loses one only if its worker does not learn the outcome. Once the faults
-/// have ended, no worker sleeps beside a job, and idle workers cause no entry. Threads: one.
+/// the command; some jobs are pushed or taken by scripts. No job is taken twice, and none that was
+/// refused. BLMOVE and XREADGROUP lose no acknowledged job; a pop loses one only if its worker does
+/// not learn the outcome. Once the faults have ended, no worker sleeps beside a job, and idle
+/// workers cause no entry. Threads: one.
 class CampaignJobs {
  public:
   explicit CampaignJobs(CampaignStage& stage);

@@ -36,7 +36,10 @@ void CampaignMessages::publish(SimClient& client) {
   Times& times = published_[message] = {.called = stage_.now()};
   stage_.send(
       client, stage_.any_server(),
-      {{"MULTI"}, {"RPUSH", "published", message}, {"PUBLISH", "news", message}, {"EXEC"}},
+      {{"MULTI"},
+       {"RPUSH", "published", message},
+       stage_.scripted.command({"PUBLISH", "news", message}),
+       {"EXEC"}},
       [this, &client, &times](const MaybeReply& reply) {
         if (client.busy()) return;
         if (reply && reply->type == resp::ReplyType::array) times.answered = stage_.now();

@@ -14,6 +14,7 @@ CampaignStage::CampaignStage(testing::SimCluster& its_cluster, CampaignTally& it
     : cluster(its_cluster),
       tally(its_tally),
       random(cluster.options().seed + kStageTag),
+      scripted(cluster.options().seed - kStageTag),
       inspector_(new_client("inspector")) {}
 
 SimClient& CampaignStage::new_client(const std::string& name) {

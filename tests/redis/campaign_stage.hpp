@@ -11,6 +11,7 @@
 #include "kv/commands/test_support.hpp"
 #include "proa/testing/harness/sim_cluster.hpp"
 #include "tests/redis/redis_campaign.hpp"
+#include "tests/redis/scripted_requests.hpp"
 #include "tests/redis/sim_client.hpp"
 
 namespace proa::redis {
@@ -19,7 +20,7 @@ using MaybeReply = std::optional<resp::ClientReply>;
 
 constexpr Duration kPatience = std::chrono::seconds{12};  ///< time that a client waits for a reply
 
-/// What CampaignCommands, CampaignJobs and CampaignMessages share. Threads: one.
+/// What CampaignCommands, CampaignJobs, CampaignMessages and CampaignScripts share. Threads: one.
 class CampaignStage {
  public:
   CampaignStage(testing::SimCluster& its_cluster, CampaignTally& its_tally);
@@ -37,6 +38,7 @@ class CampaignStage {
   testing::SimCluster& cluster;
   CampaignTally& tally;
   Random random;
+  ScriptedRequests scripted;
   bool is_over = false;  ///< the faults have ended, and the load ends
 
  private:

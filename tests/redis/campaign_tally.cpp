@@ -40,6 +40,11 @@ void CampaignTally::add(const CampaignTally& other) {
   messages_published += other.messages_published;
   messages_received += other.messages_received;
   subscriptions += other.subscriptions;
+  scripted_requests += other.scripted_requests;
+  jobs_taken_by_scripts += other.jobs_taken_by_scripts;
+  script_replies += other.script_replies;
+  scripts_ended += other.scripts_ended;
+  scripts_not_loaded += other.scripts_not_loaded;
 }
 
 }  // namespace proa::redis

@@ -16,6 +16,7 @@
 #include "tests/redis/campaign_machines.hpp"
 #include "tests/redis/campaign_messages.hpp"
 #include "tests/redis/campaign_restores.hpp"
+#include "tests/redis/campaign_scripts.hpp"
 #include "tests/redis/client_history.hpp"
 #include "tests/redis/expiring_key_model.hpp"
 #include "tests/redis/repetition_check.hpp"
@@ -113,6 +114,7 @@ class Campaign {
     if (mix.restores) restores_.emplace(cluster_, random_, faults_, names_of(keys_));
     if (!mix.restores) jobs_.emplace(stage_);
     if (!mix.restores) messages_.emplace(stage_);
+    if (!mix.restores) scripts_.emplace(stage_);
     for (std::size_t i = 0; i < kClients; ++i) {
       clients_.push_back(std::make_unique<SimClient>(cluster_.scheduler(), cluster_.streams(),
                                                      "client" + std::to_string(i), random_.next()));
@@ -129,6 +131,7 @@ class Campaign {
     commands_.emplace(stage_).start();
     if (jobs_) jobs_->start(now() + kFaultPhase);
     if (messages_) messages_->start();
+    if (scripts_) scripts_->start();
     faults_.start();
     if (machines_) machines_->start();
     if (restores_) restores_->start();
@@ -201,7 +204,9 @@ class Campaign {
   }
 
   Request draw(std::size_t key) {
-    return draw_request(random_, kKeyUses[key], name_of(key), "v" + std::to_string(++values_));
+    const KeyUse use = kKeyUses[key];
+    return stage_.scripted.request(
+        draw_request(random_, use, name_of(key), "v" + std::to_string(++values_)), use);
   }
 
   /// A request that an orderly stop leaves without a reply must not be executed, so it counts as
@@ -242,6 +247,8 @@ class Campaign {
             cluster_.invariants().violated("a pipeline may be repeated, but a write got " +
                                            reply->text);
           answered(operation, reply);
+          if (is_script(pipeline[position].words) && result_of(reply) == RequestResult::done)
+            ++tally_.scripted_requests;
           if (++position == pipeline.size()) think(client);
         },
         gap);
@@ -308,7 +315,8 @@ class Campaign {
     Operation operation = write.operation;
     operation.client = client;
     operation.called = now();
-    const SimClient::Arguments set{write.words.begin(), write.words.end()};
+    const kv::Words words = stage_.scripted.command(write.words);
+    const SimClient::Arguments set{words.begin(), words.end()};
     send(client, server, {{"MULTI"}, set, {"EXEC"}},
          [this, client, operation, value = write.words.back(), watched,
           replies = std::size_t{0}](const std::optional<resp::ClientReply>& reply) mutable {
@@ -402,6 +410,7 @@ class Campaign {
     }
     if (jobs_ && !jobs_->finish()) return false;
     if (messages_ && !messages_->finish()) return false;
+    if (scripts_ && !scripts_->finish()) return false;
     return compare_servers();
   }
 
@@ -448,6 +457,7 @@ class Campaign {
   std::optional<CampaignCommands> commands_;
   std::optional<CampaignJobs> jobs_;
   std::optional<CampaignMessages> messages_;
+  std::optional<CampaignScripts> scripts_;
   CampaignFaults faults_;
   std::optional<CampaignMachines> machines_;
   std::optional<CampaignRestores> restores_;

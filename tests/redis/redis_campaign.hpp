@@ -47,13 +47,18 @@ struct CampaignTally {
   std::uint64_t messages_published = 0;
   std::uint64_t messages_received = 0;
   std::uint64_t subscriptions = 0;
+  std::uint64_t scripted_requests = 0;  ///< of `writes` and `reads`
+  std::uint64_t jobs_taken_by_scripts = 0;
+  std::uint64_t script_replies = 0;      ///< that CampaignScripts compares with the log
+  std::uint64_t scripts_ended = 0;       ///< at their time limit
+  std::uint64_t scripts_not_loaded = 0;  ///< NOSCRIPT
 
   void add(const CampaignTally& other);
 };
 
 /// Faults beside those of every seed.
 struct CampaignMix {
-  bool restores = false;  ///< see CampaignRestores; without expiring keys, jobs and messages
+  bool restores = false;  ///< see CampaignRestores; only with keys that last, and random commands
   bool machines = false;  ///< see CampaignMachines
 };
 
@@ -70,7 +75,8 @@ struct CampaignReport {
 /// (proa/testing/check/linearizability.hpp), and a write that was not executed according to its
 /// reply must never be read. Some keys expire, see ExpiringKeyModel. In half of the seeds the wall
 /// clocks of the servers are up to 3 s ahead or behind, and step by up to 6 s. Beside these clients
-/// run CampaignCommands, CampaignJobs and CampaignMessages. CampaignDigests compares the servers.
+/// run CampaignCommands, CampaignJobs, CampaignMessages and CampaignScripts. All may send scripts,
+/// see ScriptedRequests. CampaignDigests compares the servers.
 ///
 /// In half of the seeds a minority has longer timeouts, so it can keep its leader while the others
 /// elect a new one. Some clients give up after 0.3 s, so that requests go on during a fault. A

@@ -62,6 +62,11 @@ void print(const proa::redis::CampaignTally& tally) {
       number(tally.jobs_taken_by[2]), number(tally.jobs_taken_by[3]), number(tally.jobs_kept),
       number(tally.jobs_popped_unseen), number(tally.messages_published),
       number(tally.messages_received), number(tally.subscriptions));
+  std::printf(
+      "%llu of these writes and reads by scripts, %llu jobs taken by scripts; %llu replies of "
+      "scripts compared with the log, %llu scripts ended at their limit, %llu NOSCRIPT\n",
+      number(tally.scripted_requests), number(tally.jobs_taken_by_scripts),
+      number(tally.script_replies), number(tally.scripts_ended), number(tally.scripts_not_loaded));
   if (mix.machines) {
     std::printf("%llu orderly stops, %llu errors of a disk stopped Raft; %llu requests not taken\n",
                 number(tally.stops), number(tally.stops_by_errors), number(tally.not_taken));
@@ -77,13 +82,14 @@ bool is_too_quiet(const proa::redis::CampaignTally& tally) {
       mix.restores ? std::min(tally.restores, tally.restores_interrupted) : tally.expired;
   if (!mix.restores) {
     special = std::min({special, tally.digests_compared, std::ranges::min(tally.jobs_taken_by),
-                        tally.jobs_kept, tally.messages_received});
+                        tally.jobs_kept, tally.messages_received, tally.jobs_taken_by_scripts,
+                        tally.script_replies, tally.scripts_ended, tally.scripts_not_loaded});
   }
   if (mix.machines)
     special = std::min({special, tally.stops, tally.stops_by_errors, tally.not_taken});
-  return tally.seeds >= 40 &&
-         std::min({tally.refused, tally.unknown_told, tally.watched, special,
-                   tally.snapshots_restored, tally.vote_changes, tally.random_commands}) == 0;
+  return tally.seeds >= 40 && std::min({tally.refused, tally.unknown_told, tally.watched, special,
+                                        tally.snapshots_restored, tally.vote_changes,
+                                        tally.random_commands, tally.scripted_requests}) == 0;
 }
 
 void keep(const std::vector<proa::testing::Operation>& history, const std::string& path) {

@@ -80,7 +80,8 @@ Result<void> serve(const Settings& settings, const sigset_t& stop_signals) {
   config.published = clients->local_address().value;
   server::forward_writes(config);
   PROA_TRY(bootstrap_if_new(config, storage, settings.cluster));
-  const auto store = std::make_shared<kv::Store>();
+  const auto store = std::make_shared<kv::Store>(
+      kv::Store::Options{.clock = [clock = runtime.get()] { return clock->now(); }});
   PROA_TRY(const auto raft,
            Raft::create(config, store, storage.logs, storage.stable, storage.snapshots, transport));
   const auto replica = server::RaftReplica::create({.runtime = runtime,

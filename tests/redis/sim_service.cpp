@@ -1,5 +1,7 @@
 #include "tests/redis/sim_service.hpp"
 
+#include <chrono>
+
 #include "kv/store.hpp"
 #include "proa/transport/call_server.hpp"
 #include "server/replica/raft_replica.hpp"
@@ -7,10 +9,25 @@
 namespace proa::redis {
 namespace {
 
+/// A loop of Lua reads the clock after every thousand steps.
+constexpr Duration kTimePerReading = std::chrono::microseconds{250};
+
+/// Each reading lets simulated time pass on the lane that runs the script.
+struct ScriptClock {
+  std::weak_ptr<testing::SimRuntime> runtime = {};
+  Instant time = {};
+
+  Instant read() {
+    if (const auto alive = runtime.lock()) alive->spend(kTimePerReading);
+    return time = time + kTimePerReading;
+  }
+};
+
 /// Of the latest process of a server. Its state machine may be a wrapper of the store.
 struct StoredData {
   std::shared_ptr<kv::Store> store = {};
   std::shared_ptr<server::MemoryBudget> budget = {};
+  std::shared_ptr<ScriptClock> script_clock = {};
 };
 
 /// The members are destroyed from the last to the first.
@@ -26,6 +43,7 @@ struct RedisService {
                                              .calls = parts.call_server->port(),
                                              .memory = data.budget})),
         redis(parts.runtime, parts.clients, replica, {.memory_max = memory_max}) {
+    data.script_clock->runtime = parts.runtime;
     replica->serve(*parts.call_server);
     Fn<void()> start = [&parts] { PROA_ASSERT(parts.call_server->start().has_value()); };
     parts.runtime->run_on_loop(start);
@@ -48,7 +66,10 @@ std::shared_ptr<const RedisServers> add_redis_service(testing::SimClusterOptions
     if (adjust) adjust(server, config);
   };
   options.make_fsm = [=](std::size_t server) {
-    auto store = std::make_shared<kv::Store>();
+    const auto clock = std::make_shared<ScriptClock>();
+    auto store = std::make_shared<kv::Store>(
+        kv::Store::Options{.script_clock = [clock] { return clock->read(); }});
+    data->at(server).script_clock = clock;
     data->at(server).store = store;
     data->at(server).budget =
         std::make_shared<server::MemoryBudget>(store, server::MemoryLimits{.data = memory_max});
