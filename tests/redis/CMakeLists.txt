@@ -25,7 +25,9 @@ set_tests_properties(redis.programs.Sites redis.programs.LeaderDies redis.progra
                      PROPERTIES TIMEOUT 900 RESOURCE_LOCK redis_programs)
 add_test(NAME redis.server_replies
          COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/server_replies_test.py ${PROJECT_BINARY_DIR}/bin)
-set_tests_properties(redis.server_replies PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
+add_test(NAME redis.users_comparison
+         COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/users_comparison_test.py ${PROJECT_BINARY_DIR}/bin)
+set_tests_properties(redis.server_replies redis.users_comparison PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
 
 # Servers in the simulator, from Redis clients down to the disks.
 proa_library(redis_sim
@@ -37,7 +39,7 @@ proa_library(redis_sim
           sim_service.cpp wall_clocks.cpp
   LINK    proa::random_commands
   TESTS   cluster_sim_test.cpp expiring_key_model_test.cpp expiry_sim_test.cpp memory_sim_test.cpp
-          scripts_sim_test.cpp)
+          scripts_sim_test.cpp users_sim_test.cpp)
 
 proa_executable(redis_campaign
   LAYER   11
