@@ -29,7 +29,7 @@ void Interests::set_of_follower(const ServerId& follower, kv::Interest interest)
 }
 
 void Interests::announce(const kv::Events& events) {
-  if (events.changes_users && view_->leads()) {
+  if ((events.changes_users || events.changes_settings) && view_->leads()) {
     for (const Server& server : view_->status.latest_configuration.configuration.servers)
       if (server.id != view_->self) view_->raft->announce_commit(server.id);
   }
