@@ -4,22 +4,12 @@
 #include <cstdint>
 #include <utility>
 
-#include "kv/rdb/checksum.hpp"
+#include "kv/rdb/dump_frame.hpp"
 #include "kv/rdb/lzf.hpp"
 #include "kv/rdb/values.hpp"
-#include "proa/base/detail/byte_order.hpp"
-#include "proa/base/detail/byte_writer.hpp"
 
 namespace proa::kv {
 namespace {
-
-constexpr std::size_t kDumpVersionBytes = 2;
-constexpr std::size_t kDumpChecksumBytes = 8;
-
-struct DumpSink final : rdb::Sink {
-  void add(ByteView more) override { bytes.raw(more); }
-  ByteWriter bytes = {};
-};
 
 /// What a dump of this length may expand to. It is part of the level, as kv/limits.hpp is.
 std::uint64_t dump_budget_bytes(std::size_t bytes) {
@@ -42,29 +32,20 @@ std::uint64_t announced_bytes(std::string_view bytes) {
 }  // namespace
 
 SharedBytes dump_of(const Value& value, UnixTime now) {
-  DumpSink sink;
+  rdb::FrameSink sink;
   if (const auto* text = std::get_if<SharedBytes>(&value))
     sink.bytes.reserve(text->size() + kDumpFramingBytesMax);
   rdb::Writer into(sink);
   const rdb::Encoding encoding = rdb::encoding_for(value, now);
   into.little(std::to_underlying(encoding), 1);
   rdb::write_value(into, value, now);
-  into.little(rdb::version_of(encoding), kDumpVersionBytes);
-  into.little(rdb::checksum_of(sink.bytes.view()), kDumpChecksumBytes);
-  return sink.bytes.take();
+  return sink.finish(rdb::version_of(encoding));
 }
 
 Result<Value> value_of_dump(std::string_view dump) {
-  constexpr std::string_view kWrongFraming = "ERR DUMP payload version or checksum are wrong";
   constexpr std::string_view kWrongValue = "ERR Bad data format";
-  if (dump.size() < kDumpVersionBytes + kDumpChecksumBytes) return rdb::damaged(kWrongFraming);
-  const ByteView checked = view_of(dump).first(dump.size() - kDumpChecksumBytes);
-  const auto version = from_little_endian<std::uint16_t>(checked.last(kDumpVersionBytes).data());
-  const std::uint64_t checksum = from_little_endian(view_of(dump).last(kDumpChecksumBytes));
-  const bool is_intact = checksum == 0 || checksum == rdb::checksum_of(checked);  // 0: it has none
-  if (!rdb::is_known_version(version) || !is_intact) return rdb::damaged(kWrongFraming);
-
-  const std::string_view body = dump.substr(0, checked.size() - kDumpVersionBytes);
+  PROA_TRY(const rdb::Frame frame, rdb::frame_of(dump));
+  const auto [body, version] = frame;
   if (body.empty()) return rdb::damaged(kWrongValue);
   const auto encoding = rdb::encoding_of(static_cast<std::uint8_t>(body.front()), version);
   if (!encoding)

@@ -34,7 +34,7 @@ Result<void> PackedElements::check_count() const {
 }
 
 Result<std::string> PackedElements::text(std::uint64_t length) {
-  if (length > kValueBytesMax) return damaged("a string is too long");
+  if (length > kValueBytesMax) return too_long(length, kValueBytesMax);
   PROA_TRY(const std::string_view taken, bytes_.raw(length));
   return std::string(taken);
 }

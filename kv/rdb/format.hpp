@@ -51,6 +51,24 @@ enum class Encoding : std::uint16_t {
   valkey_hash_with_deadlines = 256 + 22
 };
 
+/// A file has `REDIS` or `VALKEY`, its version up to the ninth byte, and records. Each record
+/// begins with one of these, or with the type of a value, which its key and the value follow.
+enum class Opcode : std::uint8_t {
+  key_metadata = 243,  ///< of modules; in Valkey a migration of slots
+  slot_sizes = 244,
+  library = 245,
+  library_of_candidate = 246,
+  module_data = 247,
+  idle_time = 248,
+  frequency = 249,
+  field = 250,  ///< a name and a text about the file
+  database_sizes = 251,
+  deadline = 252,  ///< of the next key; 8 bytes of milliseconds
+  deadline_in_seconds = 253,
+  database = 254,
+  end = 255  ///< the checksum of all bytes up to here follows; 0: none
+};
+
 /// The error names the type. Errors: unsupported_protocol.
 Result<Encoding> encoding_of(std::uint8_t type, std::uint16_t version);
 /// The first version that has it, but at least kRedis5.
@@ -68,6 +86,11 @@ inline constexpr std::uint8_t kCompressed = 0xC3;
 
 inline Failure damaged(std::string_view problem) {
   return fail(Errc::corrupt, std::string(problem));
+}
+
+inline Failure too_long(std::uint64_t bytes, std::size_t bytes_max) {
+  return damaged("a string has " + std::to_string(bytes) + " bytes, and the limit is " +
+                 std::to_string(bytes_max));
 }
 
 /// The number in the lowest `bits` bits, in two's complement.

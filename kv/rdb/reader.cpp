@@ -47,7 +47,7 @@ Result<std::string> Reader::string(std::size_t bytes_max) {
     return std::to_string(with_sign(number, 8 * bytes));
   }
   PROA_TRY(const std::uint64_t bytes, length_after(first));
-  if (bytes > bytes_max) return damaged("a string is too long");
+  if (bytes > bytes_max) return too_long(bytes, bytes_max);
   PROA_TRY(spend(bytes));
   PROA_TRY(const std::string_view text, raw(bytes));
   return std::string(text);
@@ -56,7 +56,8 @@ Result<std::string> Reader::string(std::size_t bytes_max) {
 Result<std::string> Reader::compressed(std::size_t bytes_max) {
   PROA_TRY(const std::uint64_t input_bytes, length());
   PROA_TRY(const std::uint64_t bytes, length());
-  if (bytes > bytes_max || input_bytes > 2 * bytes) return damaged("a string is too long");
+  if (bytes > bytes_max) return too_long(bytes, bytes_max);
+  if (input_bytes > 2 * bytes) return damaged("a compressed string is too long");
   PROA_TRY(spend(bytes));
   PROA_TRY(const std::string_view input, raw(input_bytes));
   return decompress(input, bytes);

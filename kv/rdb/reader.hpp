@@ -43,6 +43,7 @@ class Reader {
 
   /// Counts an element of this length against the budget. string() calls it.
   Result<void> spend(std::uint64_t bytes);
+  std::uint64_t budget_bytes() const { return budget_bytes_; }  ///< that is left
 
  private:
   Result<std::uint64_t> length_after(std::uint64_t first);

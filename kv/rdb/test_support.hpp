@@ -79,4 +79,29 @@ inline constexpr auto kSamples = std::to_array<Sample>({
      14, "XPENDING k g - + 1 c", "[]"},
 });
 
+/// Adds the end and the checksum.
+inline std::string ended_file(std::string start) {
+  start += '\xFF';
+  return start.append(text_of(little_endian(checksum_of(view_of(start)))));
+}
+
+/// Has each opcode that can be skipped, and the samples of one program. Their keys are letters.
+inline std::string sample_file(bool is_valkey) {
+  std::string file = is_valkey ? "VALKEY080" : "REDIS0014";
+  file += bytes_of_hex(
+      "fa 0161 c040"                                         // a field
+      "f7 81 b5eb2db72a5ed403 02 02 05 0178 03 00000000 00"  // data of a module
+      "f5 0163"                                              // a library
+      "fe 03 fb 1f 02 f4 01 02 03"                           // database 3 and sizes
+      "fc 00409452a3030000 f8 05 00 0131 0176"               // the key 1
+      "fd ffffff7f f9 05 00 0132 0176"                       // the key 2
+      "fe 00");
+  for (char name = 'A'; const Sample& sample : kSamples) {
+    const bool is_shared = sample.version <= 11;
+    if (!is_shared && is_valkey != (sample.version == 80)) continue;
+    file += bytes_of_hex(sample.hex).insert(1, {'\x01', name++});
+  }
+  return ended_file(file);
+}
+
 }  // namespace proa::kv::rdb
