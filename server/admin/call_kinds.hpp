@@ -27,7 +27,9 @@ enum class CallKind : std::uint8_t {
   restore_and_reset_time = 14,
   /// (the identity that its recovery has drawn) -> that of the cluster. See recovered_cluster.hpp.
   recovered = 15,
-  verify = 16,           ///< () -> index of the entry at which all servers compute their digests
+  verify = 16,  ///< () -> index of the entry at which all servers compute their digests
+  /// (a batch of kv/imports/pieces.hpp) -> (keys, their bytes, the limit or 0, kv::Replies)
+  import = 17,
   sentinel_client = 24,  ///< (host) -> (); see Members::tell_leader_of_client
 };
 
