@@ -7,7 +7,6 @@
 #include "cli/backup_file.hpp"
 #include "cli/cluster_options.hpp"
 #include "proa/base/checksum.hpp"
-#include "server/process/settings.hpp"
 
 namespace proa::cli {
 namespace {
@@ -53,18 +52,8 @@ struct SnapshotOptions {
 std::shared_ptr<SnapshotOptions> add_snapshot_options(CLI::App& command) {
   auto options = std::make_shared<SnapshotOptions>();
   options->cluster = add_cluster_options(command);
-  const auto what_is_wrong = [](const std::string& text) -> std::string {
-    const Result<Duration> time = server::parse_duration(text);
-    if (!time) return time.error().detail;
-    return *time == Duration{} ? "it must be above 0" : "";
-  };
-  command
-      .add_option_function<std::string>(
-          "--timeout",
-          [options](const std::string& text) { options->timeout = *server::parse_duration(text); },
-          "how long the server may work on the snapshot, such as 30s or 20m (a day)")
-      ->type_name("TIME")
-      ->check(what_is_wrong);
+  add_time_option(command, "--timeout", options->timeout,
+                  "how long the server may work on the snapshot, such as 30s or 20m (a day)");
   return options;
 }
 

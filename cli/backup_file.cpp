@@ -14,13 +14,13 @@
 #include <utility>
 #include <vector>
 
+#include "kv/rdb/file_reader.hpp"
 #include "proa/base/checksum.hpp"
 #include "proa/base/detail/hex.hpp"
 
 namespace proa::cli {
 namespace {
 
-constexpr std::string_view kTitle = "proa backup, format ";
 constexpr std::string_view kFormat = "1";
 constexpr mode_t kMode = 0600;  // as the data directory
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
@@ -76,7 +76,7 @@ Result<BackupWriter> BackupWriter::create(const std::string& path) {
 }
 
 Result<void> BackupWriter::begin(const BackupMeta& meta) {
-  std::string header{kTitle};
+  std::string header{kBackupTitle};
   header.append(kFormat).append("\nterm ").append(to_string(meta.last.term));
   header.append("\nindex ").append(to_string(meta.last.index));
   header.append("\nbytes ").append(std::to_string(meta.bytes)).append("\n");
@@ -157,7 +157,7 @@ Result<BackupReader> BackupReader::open(const std::string& path) {
 }
 
 Result<void> BackupReader::read_header() {
-  constexpr std::array<std::string_view, 4> kKeys{kTitle, "term ", "index ", "bytes "};
+  constexpr std::array<std::string_view, 4> kKeys{kBackupTitle, "term ", "index ", "bytes "};
   std::array<std::uint64_t, 4> values{};
   for (std::size_t at = 0; at < kKeys.size(); ++at) {
     std::array<char, 100> buffer{};
@@ -165,6 +165,12 @@ Result<void> BackupReader::read_header() {
       return std::ferror(file_.get()) != 0 ? failed("read", path_)
                                            : damaged(path_, "it is cut off");
     const std::string_view line{buffer.data()};
+    if (at == 0 && kv::rdb::has_file_header(line)) {
+      return refused(Errc::invalid_config, path_ +
+                                               " is an RDB file of Redis or Valkey, not a backup "
+                                               "of Proa; load it with: proa import " +
+                                               path_);
+    }
     crc_ = crc32c(view_of(line), crc_);
     const std::string_view number = line.substr(std::min(line.size(), kKeys[at].size()));
     const auto [end, error] =

@@ -5,12 +5,15 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "proa/base/bytes.hpp"
 #include "proa/base/ids.hpp"
 #include "proa/base/result.hpp"
 
 namespace proa::cli {
+
+inline constexpr std::string_view kBackupTitle = "proa backup, format ";  ///< its first bytes
 
 /// What a backup holds: the state of the key-value store after the entry `last`.
 struct BackupMeta {
@@ -48,7 +51,7 @@ class BackupWriter {
 class BackupReader {
  public:
   /// Reads the whole file once to check it. Errors: corrupt; unsupported_protocol, a newer version
-  /// wrote it; io_error.
+  /// wrote it; invalid_config, it is an RDB file; io_error.
   static Result<BackupReader> open(const std::string& path);
 
   const BackupMeta& meta() const { return meta_; }

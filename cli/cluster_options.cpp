@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "server/process/settings.hpp"
+
 namespace proa::cli {
 
 std::optional<TlsOptions> TlsFlags::options() const {
@@ -39,6 +41,21 @@ std::shared_ptr<ClusterOptions> add_cluster_options(CLI::App& command) {
   add_tls_flags(command, options->tls);
   command.add_flag("--json", options->json, "print JSON");
   return options;
+}
+
+void add_time_option(CLI::App& command, const std::string& name, Duration& time,
+                     const std::string& description) {
+  const auto what_is_wrong = [](const std::string& text) -> std::string {
+    const Result<Duration> given = server::parse_duration(text);
+    if (!given) return given.error().detail;
+    return *given == Duration{} ? "it must be above 0" : "";
+  };
+  command
+      .add_option_function<std::string>(
+          name, [&time](const std::string& text) { time = *server::parse_duration(text); },
+          description)
+      ->type_name("TIME")
+      ->check(what_is_wrong);
 }
 
 std::vector<std::string> split_list(std::string_view text) {

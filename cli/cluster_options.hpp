@@ -29,6 +29,10 @@ struct ClusterOptions {
 };
 std::shared_ptr<ClusterOptions> add_cluster_options(CLI::App& command);
 
+/// Takes a time above 0. `time` must outlive the parsing.
+void add_time_option(CLI::App& command, const std::string& name, Duration& time,
+                     const std::string& description);
+
 std::vector<std::string> split_list(std::string_view text);  ///< at commas
 
 /// Connects to the cluster, then runs `use(AdminClient&, const ClusterView&)`.

@@ -120,21 +120,25 @@ void AdminClient::begin(const ServerAddress& to, server::CallKind kind, const Sh
 
 Result<SharedBytes> AdminClient::call(const ServerAddress& to, server::CallKind kind,
                                       const SharedBytes& body, Duration limit) {
+  return start_call(to, kind, body, limit).get();
+}
+
+std::future<Result<SharedBytes>> AdminClient::start_call(const ServerAddress& to,
+                                                         server::CallKind kind,
+                                                         const SharedBytes& body, Duration limit) {
   std::promise<Result<SharedBytes>> promise;
-  begin(to, kind, body, limit,
-        [&promise](Result<SharedBytes> answer) { promise.set_value(std::move(answer)); });
-  return promise.get_future().get();
+  auto answer = promise.get_future();
+  begin(to, kind, body, limit, [promise = std::move(promise)](Result<SharedBytes> result) mutable {
+    promise.set_value(std::move(result));
+  });
+  return answer;
 }
 
 Result<SharedBytes> AdminClient::long_call(const ServerAddress& to, server::CallKind kind,
                                            const SharedBytes& body, Duration limit,
                                            Fn<void()> is_slow) {
-  std::promise<Result<SharedBytes>> promise;
-  auto answer = promise.get_future();
   const Instant slow_at = now() + kLongCallSlow;
-  begin(to, kind, body, limit, [promise = std::move(promise)](Result<SharedBytes> result) mutable {
-    promise.set_value(std::move(result));
-  });
+  auto answer = start_call(to, kind, body, limit);
   while (answer.wait_for(kLongCallPause) != std::future_status::ready) {
     if (is_slow && slow_at <= now()) std::exchange(is_slow, {})();
     // A status call without an answer ends the connection, and so the long call.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <future>
 #include <map>
 #include <memory>
 #include <optional>
@@ -53,6 +54,9 @@ class AdminClient {
   Instant now() const { return runtime_->now(); }
   Result<SharedBytes> call(const ServerAddress& to, server::CallKind kind, const SharedBytes& body,
                            Duration limit);
+  /// The same, without waiting. Calls to one server arrive in their order.
+  std::future<Result<SharedBytes>> start_call(const ServerAddress& to, server::CallKind kind,
+                                              const SharedBytes& body, Duration limit);
   /// For work that grows with the data. Fails before `limit` if the server does not answer a status
   /// call within 10 minutes. Calls `is_slow` once, after a minute without the answer.
   Result<SharedBytes> long_call(const ServerAddress& to, server::CallKind kind,

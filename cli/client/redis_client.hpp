@@ -1,9 +1,11 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "cli/client/connection.hpp"
 #include "proa/base/result.hpp"
 #include "proa/base/time.hpp"
 #include "server/redis/reply_parser.hpp"
@@ -16,9 +18,6 @@ class RedisClient {
  public:
   explicit RedisClient(std::string address, Duration limit = std::chrono::seconds{5})
       : address_(std::move(address)), limit_(limit) {}
-  ~RedisClient() { disconnect(); }
-  RedisClient(RedisClient&& other) noexcept;
-  RedisClient& operator=(RedisClient&&) = delete;
 
   using Command = std::vector<std::string>;
   /// An error reply is returned as a reply. Errors: peer_unreachable; Error::outcome says whether
@@ -30,14 +29,11 @@ class RedisClient {
   Result<resp::ClientReply> receive();
 
  private:
-  Result<void> connect();
-  Result<void> send(std::string_view bytes);
-  Failure lost(Outcome outcome, const std::string& what);
-  void disconnect();
+  Failure disconnect(Error why);
 
   std::string address_;  ///< host:port
   Duration limit_;       ///< for each wait
-  int socket_ = -1;
+  std::unique_ptr<Connection> connection_ = {};
   std::string received_ = {};
 };
 
