@@ -23,6 +23,11 @@ endforeach()
 # They share the folder into which they install libraries.
 set_tests_properties(redis.programs.Sites redis.programs.LeaderDies redis.programs.Jobs
                      PROPERTIES TIMEOUT 900 RESOURCE_LOCK redis_programs)
+if(TARGET proa)
+  add_test(NAME redis.failover
+           COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/failover_test.py ${PROJECT_BINARY_DIR})
+  set_tests_properties(redis.failover PROPERTIES TIMEOUT 1200)
+endif()
 add_test(NAME redis.server_replies
          COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/server_replies_test.py ${PROJECT_BINARY_DIR}/bin)
 add_test(NAME redis.users_comparison

@@ -13,7 +13,7 @@ import unittest
 from collections.abc import Callable
 
 SOURCES = pathlib.Path(__file__).resolve().parent / "programs"
-INSTALL_S = 240  # limit for fetching the libraries of one language
+INSTALL_S = 600  # limit for fetching or compiling the libraries of one language
 
 Command = list[str | pathlib.Path]
 
@@ -67,7 +67,7 @@ class Runtimes:
             run(folder, "venv/bin/pip", "install", "--quiet", "--requirement", needed)
         return [self.installed("python", needed, install) / "venv/bin/python", SOURCES / script]
 
-    def node(self, script: str) -> Command:
+    def node(self, script: str | pathlib.Path) -> Command:
         node, npm = runtime("node"), runtime("npm")
         folder = self.installed("node", "package.json", lambda folder: run(
             folder, npm, "install", "--no-audit", "--no-fund", "--no-package-lock"))
@@ -77,8 +77,9 @@ class Runtimes:
         """Builds go/NAME.go. Each file there is a program of its own."""
         go = runtime("go")
         folder = self.installed("go", "go/go.mod", lambda _: run(SOURCES / "go", go, "mod", "download"))
-        subprocess.run([go, "build", "-o", folder / name, f"{name}.go"], cwd=SOURCES / "go", check=True,
-                       timeout=INSTALL_S)
+        unoptimised = "-gcflags=github.com/redis/go-redis/v9=-N -l"  # its optimisation takes a minute
+        subprocess.run([go, "build", unoptimised, "-o", folder / name, f"{name}.go"], cwd=SOURCES / "go",
+                       check=True, timeout=INSTALL_S)
         return [folder / name]
 
     def java(self, script: str) -> Command:
