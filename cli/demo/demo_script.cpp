@@ -9,6 +9,7 @@
 
 #include "cli/client/redis_client.hpp"
 #include "cli/demo/demo_load.hpp"
+#include "cli/demo/demo_queue.hpp"
 #include "cli/demo/demo_signals.hpp"
 #include "cli/terminal/output.hpp"
 #include "server/admin/identity.hpp"
@@ -21,6 +22,7 @@ constexpr std::size_t kClientsPerServer = 2;
 constexpr std::size_t kPipeline = 16;
 constexpr std::uint64_t kWritesBeforeKill = 10'000;
 constexpr std::uint64_t kWritesWithoutIt = 10'000;
+constexpr std::uint64_t kJobsInEachPhase = 50;
 constexpr std::size_t kKeysPerQuestion = 256;
 constexpr std::size_t kMissingShown = 5;
 constexpr std::chrono::seconds kSilenceMax{30};
@@ -130,12 +132,23 @@ Exit verify(DemoCluster& cluster, const std::vector<std::string>& keys) {
   return exit;
 }
 
-/// False: the demo is asked to end, or no write was acknowledged for kSilenceMax.
-bool wait_until(const DemoLoad& load, const std::function<bool()>& is_reached) {
-  std::uint64_t seen = load.acknowledged();
+Exit verify_jobs(DemoQueue& queue, bool loses_a_job) {
+  const auto jobs = queue.finish(loses_a_job);
+  if (!jobs) return report(jobs.error());
+  const std::uint64_t lost = jobs->acknowledged - jobs->done;
+  step("jobs", grouped(jobs->acknowledged) + " acknowledged, " + grouped(jobs->done) + " done, " +
+                   grouped(lost) + " lost, " + grouped(jobs->doubled) + " done twice");
+  if (lost == 0) return Exit::ok;
+  return report(Exit::failed, grouped(lost) + " acknowledged jobs were never done");
+}
+
+/// False: the demo is asked to end, or `progress` stood still for kSilenceMax.
+bool wait_until(const std::function<bool()>& is_reached,
+                const std::function<std::uint64_t()>& progress) {
+  std::uint64_t seen = progress();
   auto limit = Clock::now() + kSilenceMax;
   while (!is_reached() && !demo_is_asked_to_end()) {
-    if (const std::uint64_t count = load.acknowledged(); std::exchange(seen, count) != count)
+    if (const std::uint64_t count = progress(); std::exchange(seen, count) != count)
       limit = Clock::now() + kSilenceMax;
     if (Clock::now() >= limit) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
@@ -143,15 +156,18 @@ bool wait_until(const DemoLoad& load, const std::function<bool()>& is_reached) {
   return !demo_is_asked_to_end();
 }
 
-bool wait_for(const DemoLoad& load, std::uint64_t more) {
-  const std::uint64_t goal = load.acknowledged() + more;
-  return wait_until(load, [&] { return load.acknowledged() >= goal; });
+bool wait_for(const DemoLoad& load, std::uint64_t more_writes, const DemoQueue& queue) {
+  const std::uint64_t writes = load.acknowledged() + more_writes;
+  const std::uint64_t jobs = queue.done() + kJobsInEachPhase;
+  return wait_until([&] { return load.acknowledged() >= writes; },
+                    [&] { return load.acknowledged(); }) &&
+         wait_until([&] { return queue.done() >= jobs; }, [&] { return queue.done(); });
 }
 
 Exit interrupted() {
   if (demo_is_asked_to_end())
     return report(Exit::failed, "a signal ended the demo before its check");
-  return report(Exit::failed, "the cluster took no write for " + seconds(kSilenceMax),
+  return report(Exit::failed, "the writes or the jobs stood still for " + seconds(kSilenceMax),
                 "check the free memory and disk space; with --keep the logs of the servers stay");
 }
 
@@ -173,12 +189,15 @@ Exit run_demo_script(DemoCluster& cluster, bool loses_a_write) {
   step("writes", std::to_string(addresses.size()) + " clients write through " +
                      servers_text(cluster, *leader) + ", " + std::to_string(kPipeline) +
                      " commands in flight each");
-  if (!wait_for(load, kWritesBeforeKill)) return interrupted();
+  DemoQueue queue{addresses.front(), addresses.back()};
+  step("queue", "a producer adds numbered jobs, and a worker takes them with a Lua script");
+  if (!wait_for(load, kWritesBeforeKill, queue)) return interrupted();
 
   const auto killed_at = Clock::now();
   cluster.kill(*leader);
   step("kill", "SIGKILL " + cluster.name(*leader) + ", the leader, under that load");
-  if (!wait_until(load, [&] { return load.acknowledged_after(killed_at).has_value(); }))
+  if (!wait_until([&] { return load.acknowledged_after(killed_at).has_value(); },
+                  [&] { return load.acknowledged(); }))
     return interrupted();
   const auto accepted_at = load.acknowledged_after(killed_at).value_or(Clock::now());
   const auto next = cluster.leader();
@@ -186,7 +205,7 @@ Exit run_demo_script(DemoCluster& cluster, bool loses_a_write) {
   step("failover", seconds(accepted_at - killed_at) +
                        " from the kill to the next accepted write; " + cluster.name(*next) +
                        " is the new leader");
-  if (!wait_for(load, kWritesWithoutIt)) return interrupted();
+  if (!wait_for(load, kWritesWithoutIt, queue)) return interrupted();
 
   const auto restarted_at = Clock::now();
   if (const auto back = cluster.restart(*leader); !back) return report(back.error());
@@ -195,12 +214,15 @@ Exit run_demo_script(DemoCluster& cluster, bool loses_a_write) {
   step("restart", cluster.name(*leader) + " is ready after " + seconds(ready_at - restarted_at) +
                       " and has caught up after " + seconds(Clock::now() - restarted_at));
   load.stop();
+  queue.stop();
   const std::vector<std::string> keys = load.keys();
   if (loses_a_write) {
     const auto gone = RedisClient{cluster.clients(*next)}.run({"DEL", keys.front()});
     if (!gone) return report(gone.error());
   }
-  return verify(cluster, keys);
+  const Exit of_writes = verify(cluster, keys);
+  const Exit of_jobs = verify_jobs(queue, loses_a_write);
+  return of_writes == Exit::ok ? of_jobs : of_writes;
 }
 
 }  // namespace proa::cli

@@ -20,12 +20,13 @@ class Demo(ProgramTest):
         self.addCleanup(process.kill)
         return process
 
-    def test_the_script_finds_every_acknowledged_write_on_all_servers(self):
+    def test_the_script_finds_every_acknowledged_write_and_job(self):
         process = self.script()
         self.assertEqual(process.wait_exit(), OK, process.output())
         for line in ("SIGKILL n", "from the kill to the next accepted write", "has caught up after",
                      "all of them on all 3 servers"):
             self.assertIn(line, process.output())
+        self.assertRegex(process.output(), r"jobs +([\d ]{3,}) acknowledged, \1 done, 0 lost, 0 done twice")
         self.assertFalse((self.directory / "demo").exists())
 
     def test_keys_kill_and_restart_servers_under_load(self):
@@ -77,11 +78,12 @@ class Demo(ProgramTest):
             self.refused([PROGRAM, "demo", "--script", "--data", self.directory / "demo", "--port", port],
                          FAILED, "n2 did not start", f"127.0.0.1:{port + 10}", "in use")
 
-    def test_the_script_fails_when_a_write_is_missing(self):
+    def test_the_script_fails_when_a_write_or_a_job_is_missing(self):
         process = self.script("--test-lose-a-write")
         self.assertEqual(process.wait_exit(), FAILED, process.output())
         for name in ("n1", "n2", "n3"):
             self.assertIn(f"error: 1 acknowledged writes are missing on {name}", process.output())
+        self.assertIn("error: 1 acknowledged jobs were never done", process.output())
 
 
 if __name__ == "__main__":
