@@ -33,6 +33,22 @@ COLLECTION_COMMANDS = ("HSET h{} # value", "HGET h{} #", "HINCRBY h{} count 1", 
                        "ZRANGEBYSCORE z{} # +inf LIMIT 0 5", "ZPOPMIN z{}", "XADD x{} MAXLEN ~ 9999 * job #",
                        "XRANGE x{} - + COUNT 10", "SETBIT b{} 77 1", "PFADD p{} #", "PUBLISH c{} message")
 
+# A rate limiter, and the steps of a job queue with both formats that such queues use.
+SCRIPTS = ("""local count = redis.call('INCRBY', KEYS[1], 1)
+              if count == 1 then redis.call('PEXPIRE', KEYS[1], 2000) end
+              return {count, redis.call('PTTL', KEYS[1])}""",
+           """local job = cmsgpack.unpack(cmsgpack.pack({name = KEYS[1], attempts = 3}))
+              local id = redis.call('INCR', 'queue:id')
+              redis.call('HSET', 'queue:' .. id, 'data', cjson.encode(job), 'time', redis.call('TIME')[1])
+              redis.call('LPUSH', 'queue:wait', id)
+              redis.call('XADD', 'queue:events', 'MAXLEN', '~', 1000, '*', 'event', 'waiting', 'job', id)
+              local taken = redis.call('RPOPLPUSH', 'queue:wait', 'queue:active')
+              local fields = redis.call('HGETALL', 'queue:' .. taken)
+              redis.call('LREM', 'queue:active', -1, taken)
+              redis.call('ZADD', 'queue:done', id, string.match(KEYS[1], '%d+'))
+              redis.call('DEL', 'queue:' .. taken)
+              return {fields, cjson.decode(fields[2]).attempts}""")
+
 
 def run(*words: object) -> None:
     subprocess.run([str(word) for word in words], check=True, stdout=subprocess.DEVNULL,
@@ -83,6 +99,11 @@ def serve_clients(cluster: Cluster, leader: str, follower: str) -> None:
         for key in ("#", ""):
             send(port, 20, 8, 10_000, *line.format(key).replace("#", "__rand_int__").split())
     send_batches(cluster.client(leader))
+    for script in SCRIPTS:
+        call = ("EVALSHA", cluster.client(leader)("SCRIPT", "LOAD", script), "1", "r:__rand_int__")
+        send(port, 50, 1, 20_000, *call)
+        send(port, 20, 8, 20_000, *call)
+        send(cluster.member(follower).clients, 20, 1, 5_000, *call)
     send(cluster.member(follower).clients, 50, 1, 20_000, "-t", "set,get")
     send(cluster.member(follower).clients, 50, 16, 100_000, "-t", "set,get")
 
