@@ -3,4 +3,5 @@
 import pathlib
 import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "program"))  # for servers.py
+TESTS = pathlib.Path(__file__).resolve().parents[2] / "tests"
+sys.path += [str(TESTS / "program"), str(TESTS / "redis")]  # for servers.py and runtimes.py
