@@ -151,7 +151,16 @@ Result<void> Users::check_open_requests(Session& session) {
 
 void Users::on_answer(Session& session, const AnsweredCommand& command) {
   const kv::Command* const row = command.row;
-  if (row == nullptr || !row->has(kv::kAdmin | kv::kScript) || !command.has_run) return;
+  if (row == nullptr || !command.has_run) return;
+  // The server's commands of a transaction run last, so perhaps after the review of a change.
+  if (session.is_in_exec && session.users_version != version()) {
+    const bool has_lost_right =
+        session.needs_login
+            ? !may_keep_listening(session)
+            : row->has(kv::kPubSub) && kv::denial_of(*session.user, *row, command.args);
+    if (has_lost_right) session.connection->dismiss();
+  }
+  if (!row->has(kv::kAdmin | kv::kScript)) return;
   if (row->has(kv::kScript)) return denials_.add_from_script(session, command.error);
   if (row->is_entry() && row->name.starts_with("acl|") && command.error.empty())
     on_changed_by(session);

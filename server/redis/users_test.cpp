@@ -88,6 +88,14 @@ TEST_F(WithAnn, ASubscriberIsDisconnectedBeforeAMessageOfAChannelThatItHasLost) 
   EXPECT_TRUE(b.ended);
 }
 
+TEST_F(WithAnn, ATransactionKeepsNoChannelThatIsLostBeforeItsReply) {
+  send(b, as_pipeline("MULTI; SET a1 v; SUBSCRIBE news.1; EXEC"));
+  say(a, "ACL SETUSER ann resetchannels");
+  say(a, "PUBLISH news.1 secret");
+  EXPECT_THAT(heard(b), Not(HasSubstr("secret")));
+  EXPECT_TRUE(b.ended);
+}
+
 TEST_F(WithAnn, AMonitorIsDisconnectedWhenItLosesThatRight) {
   expect(b, {{"MONITOR", "+OK"}});
   say(a, "ACL SETUSER ann -monitor");
