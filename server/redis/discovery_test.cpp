@@ -206,6 +206,16 @@ TEST_F(DiscoveryTest, OnlyTheNewestNamesOfClientsAreKept) {
                                ::testing::Not(::testing::HasSubstr("name0"))));
 }
 
+TEST_F(DiscoveryTest, ANameCannotPutAnAddressIntoTheMessagesOfOthers) {
+  EXPECT_EQ(say(R"(SENTINEL MASTER "mymaster two 7402 wrong 1")"),
+            "-ERR the name of a service has no blanks");
+  Client& client = connect();
+  say(client, "SUBSCRIBE +switch-master");
+  elect("n1");
+  EXPECT_THAT(heard(client), ::testing::AllOf(::testing::HasSubstr("mymaster two 7402 server 7400"),
+                                              ::testing::Not(::testing::HasSubstr("wrong"))));
+}
+
 TEST_F(DiscoveryTest, AFormerLeaderClosesOnlyTheConnectionsOfSentinelClients) {
   elect("n1");
   Client& earlier = connect();

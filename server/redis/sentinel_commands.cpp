@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "kv/users/selector.hpp"
 #include "server/redis/discovery.hpp"
 #include "server/redis/error_text.hpp"
 #include "server/redis/server_command.hpp"
@@ -84,6 +85,9 @@ void show_service(Session& session, kv::Args args) {
     return session.writer().error(
         std::format("ERR the name of a service has at most {} bytes", kServiceNameBytesMax));
   }
+  // Other clients would take a later word of the name in +switch-master for the leader's address.
+  if (!kv::is_one_word(args[2]))
+    return session.writer().error("ERR the name of a service has no blanks");
   session.server->discovery->note_service_name(args[2]);
   send_to_leader(session,
                  [service = std::string{args[2]}](kv::ReplyWriter& out, const Topology& topology) {
