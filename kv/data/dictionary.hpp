@@ -54,6 +54,7 @@ class Dictionary {
   bool empty() const { return items_.empty(); }
   std::uint64_t size() const { return items_.size(); }
   std::uint64_t bytes() const { return items_.bytes(); }
+  void prefetch() const { items_.prefetch(); }
   bool is_small() const { return is_small_; }
   /// Whether Redis would have a listpack: it is small, and never had a long name or value.
   bool is_listpack() const { return is_small_ && !had_long_entry_; }

@@ -32,6 +32,7 @@ class Hash {
   bool empty() const { return fields_.empty(); }
   std::uint64_t size() const { return fields_.size(); }  ///< with expired fields
   std::uint64_t bytes() const { return fields_.bytes() + deadlines_.bytes(); }
+  void prefetch() const { fields_.prefetch(); }
   std::string_view encoding() const;
   void discard(Garbage& garbage) &&;
   void save(PieceSink& sink) const;

@@ -39,6 +39,7 @@ class Set {
   bool empty() const { return members_.empty(); }
   std::uint64_t size() const;
   std::uint64_t bytes() const { return members_.bytes(); }
+  void prefetch() const { members_.prefetch(); }
   std::string_view encoding() const;
   void discard(Garbage& garbage) && { std::move(members_).discard(garbage); }
   /// The pieces: the width of its integers and their bytes, or 0 and those of a Dictionary.

@@ -38,6 +38,7 @@ class SortedSet {
   bool empty() const { return items_.empty(); }
   std::uint64_t size() const { return items_.size(); }
   std::uint64_t bytes() const { return items_.bytes() + scores_.bytes(); }
+  void prefetch() const { items_.prefetch(); }
   /// It has never been beyond the limits of a listpack of Redis.
   bool is_small() const { return scores_.empty(); }
   std::string_view encoding() const { return is_small() ? "listpack" : "skiplist"; }

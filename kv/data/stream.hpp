@@ -52,6 +52,7 @@ class Stream {
   bool has_entries() const { return size() > 0; }
   std::uint64_t size() const { return entries_.size(); }
   std::uint64_t bytes() const;
+  void prefetch() const { entries_.prefetch(); }
   std::string_view encoding() const { return "stream"; }
   void discard(Garbage& garbage) &&;
   void save(PieceSink& sink) const;

@@ -48,13 +48,16 @@ std::size_t items_less(const TreeNode& leaf, std::string_view key, std::uint64_t
 }
 
 /// A binary search would wait for one cache line after the other.
-void prefetch(const Child& child) {
-  const std::size_t bytes = child.bytes <= kLeafBytesMax ? child.bytes : kLeafBytesMax / 2;
-  const auto start = reinterpret_cast<std::uintptr_t>(child.node.get());
+void prefetch(const Node& node, std::size_t bytes) {
+  const auto start = reinterpret_cast<std::uintptr_t>(node.get());
   for (std::size_t offset = 0; offset < bytes; offset += 64) {
     // NOLINTNEXTLINE(performance-no-int-to-ptr): the address may lie behind the node
     __builtin_prefetch(reinterpret_cast<const void*>(start + offset));
   }
+}
+
+void prefetch(const Child& child) {
+  prefetch(child.node, child.bytes <= kLeafBytesMax ? child.bytes : kLeafBytesMax / 2);
 }
 
 /// The first of two children that should become one, because `child` is sparse.
@@ -213,6 +216,11 @@ void Tree::Cursor::enter(const TreeNode& leaf, std::size_t index) {
 }
 
 std::uint64_t Tree::size() const { return root_ ? tree_node::size_of(*root_) : 0; }
+
+void Tree::prefetch() const {
+  constexpr std::size_t kUsualLeafBytes = 256;
+  if (root_) tree_node::prefetch(root_, kUsualLeafBytes);
+}
 
 std::uint64_t Tree::bytes() const { return root_ ? tree_node::bytes_in(*root_) : 0; }
 

@@ -63,6 +63,7 @@ class Tree {
   bool empty() const { return !root_; }
   std::uint64_t size() const;
   std::uint64_t bytes() const;  ///< of memory; quick
+  void prefetch() const;        ///< the start of its root; does not wait for the memory
 
   std::string_view operator[](std::uint64_t rank) const;
   Cursor at(std::uint64_t rank) const;  ///< up to size()

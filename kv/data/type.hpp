@@ -27,6 +27,7 @@ constexpr std::string_view name_of(Type type) {
 //     bool empty() const;                   // its key is then deleted; never true for a Stream
 //     std::uint64_t size() const;
 //     std::uint64_t bytes() const;          // of memory beyond sizeof(T); takes constant time
+//     void prefetch() const;                // see Tree::prefetch
 //     std::string_view encoding() const;    // for OBJECT ENCODING
 //     void discard(Garbage&) &&;            // gives all its trees away
 //     void save(PieceSink&) const;

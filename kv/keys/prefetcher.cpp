@@ -29,9 +29,14 @@ void Prefetcher::run() {
     one.bucket = one.shard->slots()[one.shard->slot_of(one.key)].bucket.get();
     prefetch_all(std::as_bytes(std::span{one.bucket, 1}));
   }
-  for (const Lookup& one : lookups_) {
+  for (Lookup& one : lookups_) {
     const std::size_t rank = one.bucket->rank_of(one.key.hash);
-    if (rank < one.bucket->size()) one.bucket->records()[rank]->prefetch();
+    if (rank == one.bucket->size()) continue;
+    one.record = one.bucket->records()[rank].get();
+    one.record->prefetch();
+  }
+  for (const Lookup& one : lookups_) {
+    if (one.record != nullptr) one.record->visit_collection([](const auto& of) { of.prefetch(); });
   }
   lookups_.clear();
 }

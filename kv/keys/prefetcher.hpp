@@ -31,6 +31,7 @@ class Prefetcher {
     KeyView key;
     const Shard* shard = nullptr;
     const Bucket* bucket = nullptr;
+    const Record* record = nullptr;  ///< probably that of the key
   };
 
   std::vector<Lookup> lookups_ = {};

@@ -63,7 +63,8 @@ RequestParser::Outcome RequestParser::inline_command(ByteView unread) {
   return request;
 }
 
-RequestParser::Outcome RequestParser::array(ByteView unread) {
+// Each request comes here, and the calls of the steps would take longer than their work.
+[[gnu::flatten]] RequestParser::Outcome RequestParser::array(ByteView unread) {
   PROA_TRY(const bool counted, read_count(unread));
   if (!counted) return std::nullopt;
   while (arguments_.size() < *count_) {
