@@ -5,15 +5,16 @@ endif()
 
 proa_library(cli
   LAYER   9
-  DEPS    base model port transport node runtime server_admin server_redis server_process
-  SOURCES backup_command.cpp backup_file.cpp cluster_options.cpp demo_command.cpp leader_command.cpp
-          member_command.cpp program.cpp recover_command.cpp serve_command.cpp service_manager.cpp
-          status_command.cpp tls_command.cpp verify_command.cpp version_command.cpp
+  DEPS    base model port transport node runtime kv server_admin server_redis server_process
+  SOURCES backup_command.cpp backup_file.cpp cluster_options.cpp demo_command.cpp export_command.cpp
+          import_command.cpp leader_command.cpp member_command.cpp program.cpp recover_command.cpp
+          serve_command.cpp service_manager.cpp status_command.cpp tls_command.cpp verify_command.cpp
+          version_command.cpp
           client/admin_client.cpp client/cluster_view.cpp client/redis_client.cpp
           demo/child_process.cpp demo/demo_cluster.cpp demo/demo_keys.cpp demo/demo_load.cpp
           demo/demo_script.cpp demo/demo_signals.cpp
           terminal/output.cpp
-  LINK    CLI11::CLI11 Boost::headers Boost::json
+  LINK    CLI11::CLI11 Boost::headers Boost::json OpenSSL::SSL
   TESTS   backup_file_test.cpp
           client/cluster_view_test.cpp
           terminal/output_test.cpp)

@@ -45,7 +45,7 @@ if(NOT PROA_HEADERS_ONLY AND (PROA_PROGRAM OR PROA_TESTS))
   find_package(tomlplusplus QUIET)                           # tomlplusplus::tomlplusplus
 endif()
 if(PROA_PROGRAM OR PROA_TESTS)
-  find_package(OpenSSL 3 REQUIRED COMPONENTS Crypto)         # also without TLS, for scripts and passwords
+  find_package(OpenSSL 3 REQUIRED COMPONENTS Crypto SSL)     # also without PROA_TLS: scripts, users, imports
   pkg_check_modules(proa_luajit REQUIRED IMPORTED_TARGET luajit>=2.1)  # PkgConfig::proa_luajit
 endif()
 # A sanitizer has an allocator of its own.

@@ -113,9 +113,10 @@ class Fsm {
   /// Runs on the leader alone, before it appends `round`, and replaces commands whose effect would
   /// differ between the servers by their results. It must leave the state as it was.
   ///
-  /// All earlier entries are applied. The round is appended with exactly these indexes, this term
-  /// and this time, or not at all; then its commands may be drafted again. So a command must be
-  /// drafted on the state that those before it will leave. Callers get the responses of `apply`.
+  /// All earlier entries are applied. A command is appended with exactly this index, term and time,
+  /// behind those before it in `round`, or not at all; then it may be drafted again. So draft it on
+  /// the state that those will leave. Callers get the responses of `apply`. Config::draft_timeout
+  /// limits the time.
   virtual void draft(std::span<const Committed> /*round*/, Drafts& /*drafts*/) {}
 
   using DigestTask = Fn<Result<std::uint64_t>()>;
