@@ -1,11 +1,9 @@
-#include <unistd.h>
-
 #include <CLI/CLI.hpp>
 #include <boost/json.hpp>
-#include <cstdio>
 
 #include "cli/backup_file.hpp"
 #include "cli/cluster_options.hpp"
+#include "cli/terminal/progress.hpp"
 #include "proa/base/checksum.hpp"
 
 namespace proa::cli {
@@ -17,31 +15,6 @@ using server::CallKind;
 
 constexpr std::size_t kCallPieceBytes = std::size_t{1} << 20;
 constexpr Duration kPieceLimit = 60s;
-
-/// Shows on a terminal how much is done.
-class Progress {
- public:
-  Progress(const char* what, std::uint64_t bytes) : what_(what), bytes_(bytes) {}
-  ~Progress() {
-    if (shown_ <= 100) std::fputs("\n", stderr);
-  }
-  Progress(const Progress&) = delete;
-  Progress& operator=(const Progress&) = delete;
-  void add(std::uint64_t bytes) {
-    done_ += bytes;
-    const std::uint64_t percent = bytes_ == 0 ? 100 : done_ * 100 / bytes_;
-    if (::isatty(STDERR_FILENO) == 0 || percent == shown_) return;
-    shown_ = percent;
-    std::fprintf(stderr, "\r%s %3d %% of %s bytes", what_, static_cast<int>(percent),
-                 grouped(bytes_).c_str());
-  }
-
- private:
-  const char* what_;
-  std::uint64_t bytes_;
-  std::uint64_t done_ = 0;
-  std::uint64_t shown_ = 101;  ///< percent
-};
 
 /// Flags of a command that waits while a server takes or restores a snapshot.
 struct SnapshotOptions {
@@ -83,7 +56,7 @@ Result<BackupMeta> back_up(AdminClient& client, const std::string& path, Duratio
   meta.bytes = reader.u64();
   PROA_TRY(reader.finish("the answer"));
   PROA_TRY(file.begin(meta));
-  Progress progress{"backup ", meta.bytes};
+  Progress progress{"backup", "bytes"};
   for (std::uint64_t received = 0; received < meta.bytes;) {
     PROA_TRY(const SharedBytes answer, client.call(leader.address, CallKind::backup_piece,
                                                    CallWriter{}.u64(id).take(), kPieceLimit));
@@ -95,7 +68,7 @@ Result<BackupMeta> back_up(AdminClient& client, const std::string& path, Duratio
       return refused(Errc::protocol_error, "the backup arrived incomplete; try again");
     PROA_TRY(file.write(bytes));
     received += bytes.size();
-    progress.add(bytes.size());
+    progress.show(received, meta.bytes);
   }
   PROA_TRY(file.finish());
   return meta;
@@ -115,11 +88,11 @@ Result<LastPiece> upload(AdminClient& client, BackupReader& file, CallKind kind)
       CallWriter{}.u64(meta.last.term.value).u64(meta.last.index.value).u64(meta.bytes).take();
   PROA_TRY(const SharedBytes begun, client.call(leader.address, kind, what, kPieceLimit));
   const std::uint64_t id = CallReader{begun}.u64();
-  Progress progress{"restore", meta.bytes};
+  Progress progress{"restore", "bytes"};
   for (std::uint64_t sent = 0;;) {
     PROA_TRY(const SharedBytes piece, file.read(kCallPieceBytes));
     sent += piece.size();
-    progress.add(piece.size());
+    progress.show(sent, meta.bytes);
     const SharedBytes body = CallWriter{}.u64(id).u32(crc32c(piece)).bytes(piece).take();
     if (sent >= meta.bytes) return LastPiece{.leader = leader, .body = body};
     PROA_TRY(client.call(leader.address, CallKind::restore_piece, body, kPieceLimit));

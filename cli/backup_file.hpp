@@ -6,7 +6,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "cli/new_file.hpp"
 #include "proa/base/bytes.hpp"
 #include "proa/base/ids.hpp"
 #include "proa/base/result.hpp"
@@ -22,29 +24,21 @@ struct BackupMeta {
 };
 
 /// Writes a backup: lines of text with a BackupMeta, the state, and a line with the CRC-32C of
-/// everything before it. The file appears under its name once it is complete and durable. Threads:
-/// one.
+/// everything before it. Threads: one.
 class BackupWriter {
  public:
-  /// Errors: invalid_config, the file exists; busy, another backup writes it; io_error.
+  /// Errors: as NewFile::create.
   static Result<BackupWriter> create(const std::string& path);
-  BackupWriter(BackupWriter&&) = default;
-  BackupWriter& operator=(BackupWriter&&) = delete;
-  ~BackupWriter();  ///< removes an unfinished file
 
   Result<void> begin(const BackupMeta& meta);  ///< once, before write()
   Result<void> write(ByteView bytes);
   Result<void> finish();  ///< reads the file back; leaves none after an error
 
  private:
-  BackupWriter() = default;
-  Result<void> open(const std::string& path);
-  Result<void> sync();
+  explicit BackupWriter(NewFile file) : file_(std::move(file)) {}
 
-  std::string path_ = {};
-  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{nullptr, &std::fclose};
+  NewFile file_;
   std::uint32_t crc_ = 0;
-  std::size_t unsynced_bytes_ = 0;
 };
 
 /// Reads a backup. Threads: one.

@@ -30,7 +30,7 @@ proa_library(kv
           data/set_algebra.cpp data/sorted_set.cpp data/stream.cpp data/stream_groups.cpp data/stream_item.cpp
           data/stream_producers.cpp data/tree.cpp data/tree_node.cpp
           drafts/drafter.cpp drafts/script_runner.cpp
-          imports/import_commands.cpp
+          imports/import_commands.cpp imports/pieces.cpp imports/value_parts.cpp
           keys/bucket.cpp keys/cleared_keys.cpp keys/databases.cpp keys/deadlines.cpp keys/deleted_keys.cpp
           keys/event_collector.cpp keys/journal.cpp keys/key_sampler.cpp keys/keyspace.cpp keys/prefetcher.cpp
           keys/record.cpp keys/shard.cpp keys/snapshot_blocks.cpp keys/snapshot_format.cpp keys/table.cpp
@@ -40,9 +40,10 @@ proa_library(kv
           lua/cjson.cpp lua/cmsgpack.cpp lua/json_reader.cpp lua/json_writer.cpp lua/libraries.cpp
           lua/matcher.cpp lua/string_functions.cpp lua/struct_functions.cpp lua/table_functions.cpp
           lua/work.cpp
-          rdb/checksum.cpp rdb/dump.cpp rdb/dump_frame.cpp rdb/elements.cpp rdb/format.cpp rdb/intset.cpp
-          rdb/listpack.cpp rdb/lzf.cpp rdb/reader.cpp rdb/stream_reader.cpp rdb/stream_writer.cpp
-          rdb/value_reader.cpp rdb/value_writer.cpp rdb/writer.cpp rdb/ziplist.cpp
+          rdb/checksum.cpp rdb/dump.cpp rdb/dump_frame.cpp rdb/elements.cpp rdb/file_reader.cpp
+          rdb/file_writer.cpp rdb/format.cpp rdb/intset.cpp rdb/listpack.cpp rdb/lzf.cpp rdb/reader.cpp
+          rdb/record_reader.cpp rdb/stream_reader.cpp rdb/stream_writer.cpp rdb/value_reader.cpp
+          rdb/value_writer.cpp rdb/writer.cpp rdb/ziplist.cpp
           scripts/base_functions.cpp scripts/bounded_state.cpp scripts/code_cache.cpp scripts/compiler.cpp
           scripts/conversions.cpp scripts/definition_writer.cpp scripts/dialect.cpp
           scripts/function_commands.cpp scripts/inner_commands.cpp scripts/interpreter.cpp
@@ -63,11 +64,12 @@ proa_library(kv
           data/dictionary_test.cpp data/edited_value_test.cpp data/hash_test.cpp data/sorted_set_test.cpp
           data/stream_test.cpp data/tree_test.cpp
           drafts/drafter_test.cpp
+          imports/import_commands_test.cpp
           keys/deleted_keys_test.cpp keys/journal_test.cpp keys/table_test.cpp
           level1/level1_test.cpp level1/reply_test.cpp
           lua/cjson_test.cpp lua/cmsgpack_test.cpp lua/libraries_test.cpp lua/string_functions_test.cpp
           lua/struct_functions_test.cpp
-          rdb/dump_test.cpp
+          rdb/dump_test.cpp rdb/file_reader_test.cpp
           scripts/bounded_state_test.cpp scripts/dialect_test.cpp scripts/function_commands_test.cpp
           scripts/sandbox_test.cpp scripts/script_commands_test.cpp
           users/user_test.cpp

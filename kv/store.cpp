@@ -262,6 +262,13 @@ Fsm::DigestTask Store::digest() {
   });
 }
 
+Result<std::unique_ptr<const DatabasesImage>> Store::image() const {
+  return state_.with([](const auto& state) -> Result<std::unique_ptr<const DatabasesImage>> {
+    if (state->failure) return fail(*state->failure);
+    return std::make_unique<const DatabasesImage>(state->databases.image());
+  });
+}
+
 Result<void> Store::restore(ByteSource& source) {
   PROA_TRY(restore_at(source, kClockMax));
   return {};

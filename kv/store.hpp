@@ -22,6 +22,8 @@
 
 namespace proa::kv {
 
+struct DatabasesImage;
+
 /// The state machine with the data of Redis. An entry is a batch (batch.hpp), and the response is
 /// Result<Replies>. To an entry of level 1 it is a level1::Reply.
 ///
@@ -131,6 +133,8 @@ class Store final : public Fsm {
   /// Each block of a snapshot has a checksum, and only a complete state replaces the old one.
   bool restore_detects_damage() const override { return true; }
   DigestTask digest() override;
+  /// Copies no keys, and waits as `read` does. Errors: the store has stopped.
+  Result<std::unique_ptr<const DatabasesImage>> image() const;
   bool needs_draft(ByteView command) const override { return Batch::has_user(command); }
   /// After 50 ms, or 4 MiB of results, it ends the round, and cuts the present batch after a
   /// command or transaction. The scripts of a transaction share one time limit.

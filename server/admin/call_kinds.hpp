@@ -30,6 +30,9 @@ enum class CallKind : std::uint8_t {
   verify = 16,  ///< () -> index of the entry at which all servers compute their digests
   /// (a batch of kv/imports/pieces.hpp) -> (keys, their bytes, the limit or 0, kv::Replies)
   import = 17,
+  begin_export = 18,  ///< () -> number of the export
+  /// (number) -> (keys passed, all keys, CRC-32C, bytes): the next piece; without bytes at the end
+  export_piece = 19,
   sentinel_client = 24,  ///< (host) -> (); see Members::tell_leader_of_client
 };
 

@@ -5,6 +5,7 @@
 
 #include "proa/transport/net_transport.hpp"
 #include "server/admin/call_kinds.hpp"
+#include "server/process/export_service.hpp"
 #include "server/process/import_service.hpp"
 #include "server/process/memory.hpp"
 #include "server/process/redis_options.hpp"
@@ -257,7 +258,10 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
                                   .calls = calls,
                                   .memory = memory});
   replica_->serve(*calls_);
-  on_loop(*runtime_, [this] { serve_imports(*calls_, replica_); });
+  on_loop(*runtime_, [this] {
+    serve_imports(*calls_, replica_);
+    serve_exports(*calls_, runtime_, replica_);
+  });
   redis_->set_replica(replica_);
   on_loop(*runtime_, [this] { watch_members(); });
   if (http_ == nullptr) return {};

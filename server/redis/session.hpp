@@ -71,6 +71,8 @@ struct Session {
   std::string_view last_command = {};
   std::optional<Transaction> transaction = {};
   WatchedKeys watched = {};
+  bool syncs_only_file = false;  ///< by REPLCONF, as is the next one
+  bool syncs_only_functions = false;
   ReplyMode replies = ReplyMode::on;
   bool quits = false;  ///< close the connection once all requests are answered
 

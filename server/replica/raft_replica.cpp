@@ -41,6 +41,7 @@ struct RaftReplica::Running {
   std::unique_ptr<ScriptKills> kills = {};
   std::shared_ptr<Expirer> expirer = {};
   std::shared_ptr<Evictor> evictor = {};
+  std::shared_ptr<Exports> exports = {};
   Subscription raft_events = {};
 };
 
@@ -93,6 +94,7 @@ void RaftReplica::start() {
   all.follower_reads = std::make_shared<FollowerReads>(view, store_reads, all.interests);
   all.subscribers = std::make_shared<SubscriberReports>(view, all.level, parts_.calls);
   all.kills = std::make_unique<ScriptKills>(view, all.level, parts_.calls);
+  all.exports = std::make_shared<Exports>(parts_.runtime, parts_.store);
   all.expirer = std::make_shared<Expirer>(view, all.writes);
   if (parts_.memory != nullptr) {
     all.evictor = std::make_shared<Evictor>(view, all.writes, parts_.memory);
@@ -162,6 +164,10 @@ void RaftReplica::set_interest(kv::Interest interest) {
   const unsigned before = bits_of(running_->interests->own());
   running_->interests->set_own(interest);
   if ((bits_of(interest) & ~before) != 0) running_->reads->tell_interest();
+}
+
+Result<std::unique_ptr<Export>> RaftReplica::begin_export(kv::rdb::Contents contents) {
+  return running_->exports->begin(contents);
 }
 
 void RaftReplica::set_subscribers(TopicKind kind, const std::string& name, std::uint32_t count) {

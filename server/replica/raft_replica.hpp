@@ -57,6 +57,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
     return forwarded_bytes_ == nullptr ? 0 : *forwarded_bytes_;
   }
   void snapshot(Fn<void(Result<void>)> done) override;
+  Result<std::unique_ptr<Export>> begin_export(kv::rdb::Contents contents) override;
   void set_subscribers(TopicKind kind, const std::string& name, std::uint32_t count) override;
   void confirm_subscribers(ReplyDone done) override;
   void count_subscribers(const SharedBytes& questions, ReplyDone done) override;

@@ -17,6 +17,7 @@
 #include "proa/base/fn.hpp"
 #include "proa/base/result.hpp"
 #include "proa/node/status.hpp"
+#include "server/replica/exports.hpp"
 #include "server/replica/topic.hpp"
 
 namespace proa::server {
@@ -137,6 +138,10 @@ class Replica {
   /// Raft::snapshot.
   virtual void snapshot(Fn<void(Result<void>)> done) {
     done(refused(Errc::not_leader, "this server is starting"));
+  }
+  /// Errors: not_leader, the server is starting; those of Exports::begin.
+  virtual Result<std::unique_ptr<Export>> begin_export(kv::rdb::Contents /*contents*/) {
+    return refused(Errc::not_leader, "this server is starting");
   }
   /// So many clients of this server now listen to the topic. The leader is told soon.
   virtual void set_subscribers(TopicKind /*kind*/, const std::string& /*name*/,

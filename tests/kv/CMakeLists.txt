@@ -8,5 +8,5 @@ proa_test(kv_outside
   LAYER   11
   DEPS    kv
   SOURCES all_commands_test.cpp dump_exchange_test.cpp long_double_test.cpp random_drafts_test.cpp
-          redis_comparison_test.cpp reference_server.cpp store_threads_test.cpp
+          redis_comparison_test.cpp reference_server.cpp script_comparison_test.cpp store_threads_test.cpp
   LINK    proa::random_commands)

@@ -26,7 +26,9 @@ set_tests_properties(redis.programs.Sites redis.programs.LeaderDies redis.progra
 if(TARGET proa)
   add_test(NAME redis.failover
            COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/failover_test.py ${PROJECT_BINARY_DIR})
-  set_tests_properties(redis.failover PROPERTIES TIMEOUT 1200)
+  add_test(NAME redis.discovery
+           COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/discovery_test.py ${PROJECT_BINARY_DIR})
+  set_tests_properties(redis.discovery redis.failover PROPERTIES TIMEOUT 1200)
 endif()
 add_test(NAME redis.server_replies
          COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/server_replies_test.py ${PROJECT_BINARY_DIR}/bin)

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdio>
+#include <memory>
+#include <string>
+
+#include "proa/base/bytes.hpp"
+#include "proa/base/result.hpp"
+
+namespace proa::cli {
+
+/// The error of the last system call. Errors: io_error.
+Failure file_failure(const std::string& what, const std::string& path);
+
+/// Writes a file that only its owner may read. It appears under its name once it is complete and
+/// durable. Threads: one.
+class NewFile {
+ public:
+  /// Errors: invalid_config, the file exists; busy, another process writes it; io_error.
+  static Result<NewFile> create(const std::string& path);
+  NewFile(NewFile&&) = default;
+  NewFile& operator=(NewFile&&) = delete;
+  ~NewFile();  ///< removes an unfinished file
+
+  const std::string& path() const { return path_; }
+  Result<void> write(ByteView bytes);
+  Result<void> finish();  ///< closes the file; leaves none after an error
+
+ private:
+  NewFile() = default;
+  Result<void> open(const std::string& path);
+  Result<void> sync();
+
+  std::string path_ = {};
+  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{nullptr, &std::fclose};
+  std::size_t unsynced_bytes_ = 0;
+};
+
+}  // namespace proa::cli
