@@ -47,11 +47,28 @@ Result<void> warn_of_source(SourceLink& link, ImportDisplay& display) {
   return {};
 }
 
+/// The time of the cluster must stand still before the source takes its snapshot. Otherwise a key
+/// expires here although the source has renewed it. This deletes no key, and has no identity yet.
+Result<void> stop_time(const ImportJob& job, const SourceAddress& source) {
+  return job.sender.begin(
+      {.phase = ImportProgress::Phase::loading, .is_of_server = true, .source = source.url()},
+      job.present == PresentKeys::flush ? PresentKeys::keep : PresentKeys::refuse);
+}
+
+/// Lets the cluster take writes again if nothing has followed stop_time.
+void end_unless_loading(const ImportJob& job) {
+  const ImportProgress& progress = job.sender.committed();
+  if (progress.phase != ImportProgress::Phase::loading || !progress.identity.empty()) return;
+  if (!job.sender.is_idle() || !job.sender.end(ImportProgress::Phase::aborted))
+    job.display.warning("the cluster may refuse writes until proa import --abort");
+}
+
 /// The receiver runs already, so that the buffer of the source does not grow meanwhile.
 Result<void> load_snapshot(const ImportJob& job, const SourceAddress& source,
                            const SourcePosition& start, const ImportFile& snapshot) {
   PROA_TRY(const FilePlan plan, plan_file(snapshot, job.display));
   PROA_TRY(const ImportState state, job.sender.look());
+  if (!state.is_under_way()) return import_refusal("the import was ended with proa import --abort");
   PROA_TRY(begin_load(job.sender, state, present_keys_for(job, state, source), plan,
                       {.is_of_server = true, .source = source.url(), .identity = start.id}));
   PROA_TRY(load_file(snapshot, plan, job.sender, job.display));
@@ -77,6 +94,7 @@ Result<std::unique_ptr<StreamReceiver>> begin_stream(const ImportJob& job,
   } else {
     PROA_TRY(check_may_begin(state, present_keys_for(job, state, source)));
     PROA_TRY(warn_of_source(link, job.display));
+    if (!state.is_under_way()) PROA_TRY(stop_time(job, source));
   }
   PROA_TRY(const SyncStart start, link.sync(known));
   if (start.is_full && !known.id.empty() && job.present != PresentKeys::flush)
@@ -95,20 +113,27 @@ Result<std::unique_ptr<StreamReceiver>> begin_stream(const ImportJob& job,
 Result<void> import_file(const ImportJob& job, const ImportFile& file, const FilePlan& plan) {
   PROA_TRY(const ImportState state, job.sender.look());
   const ImportProgress& last = state.progress;
-  if (can_continue(state, ImportProgress::Phase::loading) && last.identity == plan.identity) {
+  // The keys that --merge has kept are still there, so --flush cannot continue such an import.
+  const std::string merging = plan.identity + "/merge";
+  const bool is_same = last.identity == plan.identity ||
+                       (last.identity == merging && job.present != PresentKeys::flush);
+  if (can_continue(state, ImportProgress::Phase::loading) && is_same) {
     job.display.note("resuming after " + grouped(last.keys) + " keys");
     PROA_TRY(job.sender.send_progress(last));
     PROA_TRY(job.sender.flush());
   } else {
     PROA_TRY(begin_load(job.sender, state, job.present, plan,
-                        {.source = file.name(), .identity = plan.identity}));
+                        {.source = file.name(),
+                         .identity = job.present == PresentKeys::keep ? merging : plan.identity}));
   }
   PROA_TRY(load_file(file, plan, job.sender, job.display));
   return job.sender.end(ImportProgress::Phase::finished);
 }
 
 Result<void> follow_server(const ImportJob& job, const SourceAddress& source) {
-  PROA_TRY(const auto receiver, begin_stream(job, source));
+  Result<std::unique_ptr<StreamReceiver>> begun = begin_stream(job, source);
+  if (!begun) end_unless_loading(job);
+  PROA_TRY(const auto receiver, std::move(begun));
   job.display.note("the cluster follows " + source.url() +
                    " and refuses other writes; switch over with: proa import --finish");
   StreamFollower follower{*receiver, job.sender, job.display};

@@ -159,12 +159,18 @@ Result<void> PieceSender::settle_first() {
     PROA_TRY(pause_after(state.error()));
     return send_again();
   }
+  // The answer to a piece that has passed an earlier one is outdated.
+  if (state->progress != state_.progress &&
+      !std::ranges::contains(open_, state->progress, &Open::next))
+    return send_again();
   if (state->progress != state_.progress || state->problem != state_.problem)
     return accept(*std::move(state));
   if (state->error.contains("; ")) return import_refusal(state->error);
   if (!state->error.empty()) {
-    return import_refusal("the cluster has refused a piece: " + state->error +
-                          "; run this command again, or give up with proa import --abort");
+    return import_refusal(
+        "the cluster has refused a piece: " + state->error +
+        "; run this command again. If that fails too, run proa import --abort, and "
+        "begin anew with --flush");
   }
   failing_since_ = failing_since_.value_or(client_.now());
   PROA_TRY(pause_after({.code = Errc::busy, .detail = "pieces have passed each other"}));

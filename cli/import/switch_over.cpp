@@ -115,6 +115,12 @@ class SwitchOver {
     PROA_TRY(SourceInfo info, client_.info());
     const auto offset = kv::parse_integer(info["master_repl_offset"]);
     if (!offset || *offset < 0) return import_refusal(source_.url() + " does not tell its offset");
+    const std::string followed = job_.sender.committed().identity;
+    if (followed != info["master_replid"] && followed != info["master_replid2"]) {
+      return import_refusal(source_.url() +
+                            " has restarted, or is not the server that the cluster follows; name "
+                            "that server, or begin anew with --flush");
+    }
     const auto has_arrived = [&] {
       const ImportProgress& progress = job_.sender.committed();
       return progress.identity == info["master_replid"] &&

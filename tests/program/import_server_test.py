@@ -90,6 +90,27 @@ class ServerImport(ImportTest):
         self.expect_same(source, client)
         self.assertEqual(client("SET", "k", "v"), "OK")
 
+    def test_a_key_that_is_renewed_during_the_snapshot_does_not_expire(self):
+        source = self.source("redis", "--rdb-key-save-delay", 2_500_000)
+        cluster = self.running_cluster()
+        until_answered(cluster.client("n1"), "DEL", "k")
+        source("SET", "k", "v", "PX", 2000)
+        follower = self.importer(cluster, source.url)
+        self.reach(source.client, ("INFO",), lambda text: "rdb_bgsave_in_progress:1" in text)
+        source("PERSIST", "k")
+        follower.wait_line("the cluster follows")
+        self.ends(self.importer(cluster, "--finish", self.source().url), REFUSED, "is not the server")
+        self.ends(self.importer(cluster, "--finish"), OK)
+        self.expect_same(source, cluster.client("n1"))
+
+    def test_a_refused_snapshot_leaves_the_cluster_as_it_was(self):
+        source = self.source()
+        source("ARSET", "cells", 0, "v")
+        cluster = self.running_cluster()
+        until_answered(cluster.client("n1"), "SET", "k", 1)
+        self.ends(self.importer(cluster, source.url, "--flush"), REFUSED, "(array)")
+        self.assertEqual(cluster.client("n1")("INCR", "k"), 2)
+
     def test_finish_fetches_the_last_writes_if_the_follower_is_gone(self):
         source = self.source("redis", "--user", "mover", "on", ">top secret", "+@all", "~*")
         cluster = self.running_cluster()
