@@ -38,8 +38,10 @@ Result<void> sync_name(const std::string& path) {
 
 }  // namespace
 
-Failure file_failure(const std::string& what, const std::string& path) {
-  return refused(Errc::io_error, "cannot " + what + " " + path + ": " + std::strerror(errno));
+Failure file_failure(std::string_view what, const std::string& path, std::string_view advice) {
+  const std::string why = std::strerror(errno);
+  return refused(Errc::io_error,
+                 "cannot " + std::string{what} + " " + path + ": " + why + std::string{advice});
 }
 
 Result<NewFile> NewFile::create(const std::string& path) {

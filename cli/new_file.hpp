@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "proa/base/bytes.hpp"
 #include "proa/base/result.hpp"
@@ -11,7 +12,7 @@
 namespace proa::cli {
 
 /// The error of the last system call. Errors: io_error.
-Failure file_failure(const std::string& what, const std::string& path);
+Failure file_failure(std::string_view what, const std::string& path, std::string_view advice = {});
 
 /// Writes a file that only its owner may read. It appears under its name once it is complete and
 /// durable. Threads: one.

@@ -10,16 +10,12 @@
 
 #include "cli/import/import_state.hpp"
 
+#include "cli/new_file.hpp"
+
 namespace proa::cli {
 namespace {
 
 constexpr std::string_view kSpoolAdvice = "; name a directory with enough space: --spool DIR";
-
-Failure file_failure(std::string_view what, const std::string& name, std::string_view advice = {}) {
-  const std::string why = std::strerror(errno);
-  return refused(Errc::io_error,
-                 "cannot " + std::string{what} + " " + name + ": " + why + std::string{advice});
-}
 
 }  // namespace
 

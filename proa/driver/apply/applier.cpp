@@ -81,9 +81,9 @@ Fn<void()> Applier::begin_task(FsmTask begun) {
   return lane_task(
       parts_->runtime,
       [task, took, runtime = parts_->runtime, applied = applied_] {
-        const Instant begun = runtime->now();
+        const Instant start = runtime->now();
         task->on_lane(applied);
-        *took = runtime->now() - begun;
+        *took = runtime->now() - start;
       },
       lifetime_.guard([this, task, took] {
         work_time_ += *took;
