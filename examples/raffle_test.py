@@ -15,7 +15,8 @@ PROGRAM = str(pathlib.Path(sys.argv.pop(1)).resolve())
 
 
 def drawn(server: Server) -> list[int]:
-    return [int(word) for word in server.ask_until("list", lambda answer: answer.startswith("drawn:")).split()[1:]]
+    listed = server.ask_until("list", lambda answer: answer.startswith("drawn:"))
+    return [int(word) for word in listed.split()[1:]]
 
 
 def draw(server: Server, times: int) -> list[int]:

@@ -13,7 +13,8 @@ constexpr const char* kRunningJobs = "demo:running";
 // sends the same request again, and gets the same job.
 constexpr const char* kNextJobScript = R"(
   redis.call('LREM', KEYS[2], 1, ARGV[1])
-  return redis.call('LINDEX', KEYS[2], 0) or redis.call('LMOVE', KEYS[1], KEYS[2], 'LEFT', 'RIGHT'))";
+  return redis.call('LINDEX', KEYS[2], 0) or
+         redis.call('LMOVE', KEYS[1], KEYS[2], 'LEFT', 'RIGHT'))";
 
 /// Without a leader every write is refused at once.
 void pause_before_next_job() { std::this_thread::sleep_for(std::chrono::milliseconds{2}); }

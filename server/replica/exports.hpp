@@ -19,7 +19,7 @@ class Exports : public std::enable_shared_from_this<Exports> {
  public:
   /// Each keeps the old values of the keys that are changed meanwhile.
   static constexpr std::size_t kRunningMax = 2;
-  /// Whoever takes no piece for so long loses the export.
+  /// An export ends if its client takes no piece for so long.
   static constexpr Duration kPauseMax = std::chrono::seconds{60};
 
   Exports(std::shared_ptr<Runtime> runtime, std::shared_ptr<kv::Store> store)

@@ -60,7 +60,8 @@ class Export(ImportTest):
         cluster = self.running_cluster()
         client = cluster.client("n1")
         client("SETRANGE", "long", 40 << 20, "end")
-        stalled = [socket.create_connection(("127.0.0.1", cluster.members[0].clients), WAIT) for _ in range(2)]
+        address = ("127.0.0.1", cluster.members[0].clients)
+        stalled = [socket.create_connection(address, WAIT) for _ in range(2)]
         for one in stalled:
             self.addCleanup(one.close)
             one.sendall(Client.encode(("REPLCONF", "rdb-only", 1)) + Client.encode(("SYNC",)))

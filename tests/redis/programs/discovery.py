@@ -1,5 +1,8 @@
 """Writes through redis-py in sentinel or cluster mode; see discovery_test.py."""
 
+# mypy runs without this library.
+# mypy: disable-error-code="attr-defined"
+
 import sys
 
 import redis
