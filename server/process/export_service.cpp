@@ -34,7 +34,7 @@ class ExportService : public std::enable_shared_from_this<ExportService> {
       return respond(refused(Errc::busy,
                              "another export has begun on this server, or this one "
                              "has paused for " +
-                                 to_string(Exports::kPauseMax) + "; begin again"));
+                                 proa::to_string(Exports::kPauseMax) + "; begin again"));
     }
     runtime_->cancel_timer(timer_);
     file_->next([weak = weak_from_this(), number = number_,

@@ -8,6 +8,8 @@
 namespace proa::redis {
 namespace {
 
+using Kind = testing::Operation::Kind;
+
 constexpr std::array<std::uint64_t, 4> kScriptPercents = {0, 5, 15, 40};
 
 const char* const kAnyCommandScript = "return redis.pcall(unpack(ARGV))";
@@ -31,7 +33,6 @@ kv::Words ScriptedRequests::command(kv::Words words) {
 }
 
 Request ScriptedRequests::request(Request plain, KeyUse use) {
-  using Kind = testing::Operation::Kind;
   testing::Operation& operation = plain.operation;
   std::string before;
   if (operation.kind == Kind::write)
