@@ -18,7 +18,8 @@ from runtimes import Runtimes  # noqa: E402
 
 FAILURES = {"`SIGKILL` of the leader": False,
             f"`SIGKILL` of the leader, {CUT_S} s after its lines to the other servers were cut": True}
-JOB_COLUMNS = ("Jobs", "Acknowledged", "Lost, no worker", "Lost, with worker", "Delayed", "Done twice")
+JOB_COLUMNS = ("Jobs", "Acknowledged", "Lost, no worker", "Lost, with worker", "Delayed", "Done twice",
+               "Worker exits")
 LOCK_COLUMNS = ("Locks", "Taken", "Held through a kill", "Held by two")
 
 

@@ -99,13 +99,15 @@ class Programs:
         return self.started[-1]
 
     def read_line(self) -> None:
-        """Waits for one tick at most. Only a program with the role `held` may end."""
+        """Waits for one tick at most. Only a worker may end, and a program that has listed jobs."""
         with contextlib.suppress(queue.Empty):
             program, line = self._lines.get(timeout=TICK_S)
             program.last_lines.append(line)
-            program.reader(program, line.split())
             program.has_ended = not line
-            if not line and (program.process.wait(WAIT_S) != 0 or "held" not in program.command):
+            program.reader(program, line.split())
+            if line or "work" in program.command:
+                return
+            if program.process.wait(WAIT_S) != 0 or "held" not in program.command:
                 raise AssertionError(f"a program ended with status {program.process.returncode}:\n{program}")
 
     def close(self) -> None:
@@ -115,10 +117,11 @@ class Programs:
 
 class JobCounts(NamedTuple):
     acknowledged: int
-    lost_waiting: int  # acknowledged and never done, of the queue without a worker
-    lost_worked: int  # of the other queue; not those that are held
+    lost_waiting: int  # acknowledged, and neither done nor held; of the queue without a worker
+    lost_worked: int  # of the other queue
     held: int  # not done yet, but kept by the library for a later delivery
     doubled: int
+    worker_exits: int
 
 
 class Jobs:
@@ -126,7 +129,7 @@ class Jobs:
 
     def __init__(self, command: Command, programs: Programs) -> None:
         self.command, self.programs = command, programs
-        self.added = self.answered = 0
+        self.added = self.answered = self.worker_exits = 0
         self.is_busy = False  # the producer gets a new number for each answer
         self.acknowledged: set[int] = set()
         self.done: collections.Counter[int] = collections.Counter()
@@ -143,8 +146,11 @@ class Jobs:
             self.producer.send((WORKED, WAITING)[self.added % 2], self.added)
             self.added += 1
 
-    def read(self, _: Program, words: list[str]) -> None:
+    def read(self, program: Program, words: list[str]) -> None:
         match words:
+            case [] if program.has_ended and "work" in program.command:  # as a supervisor would
+                self.worker_exits += 1
+                self.start("work", str(program.command[-1]))
             case ["acknowledged" | "failed" as answer, number, *_] if number.isdecimal():
                 self.answered += 1
                 if answer == "acknowledged":
@@ -158,17 +164,17 @@ class Jobs:
             case ["held", number]:
                 self.held.add(int(number))
 
-    def has_done_last_jobs(self) -> bool:
-        return self.answered == self.added and self.undone().isdisjoint((self.added - 2, self.added - 1))
+    def has_done_last_job(self) -> bool:
+        """Of the queue that had no worker."""
+        return self.answered == self.added and max(n for n in self.acknowledged if n % 2) in self.done
 
     def undone(self) -> set[int]:
         return self.acknowledged - self.done.keys()
 
     def counts(self) -> JobCounts:
-        waiting = {number for number in self.undone() if number % 2}
-        worked = self.undone() - waiting
-        return JobCounts(len(self.acknowledged), len(waiting), len(worked - self.held),
-                         len(worked & self.held), sum(times > 1 for times in self.done.values()))
+        lost = collections.Counter(number % 2 for number in self.undone() - self.held)
+        return JobCounts(len(self.acknowledged), lost[1], lost[0], len(self.undone() & self.held),
+                         sum(times > 1 for times in self.done.values()), self.worker_exits)
 
 
 class LockCounts(NamedTuple):
@@ -252,6 +258,7 @@ class Counts:
     locks: dict[str, LockCounts] = dataclasses.field(default_factory=dict)
     skipped: dict[str, str] = dataclasses.field(default_factory=dict)  # why
     elections: int = 0
+    late_elections: int = 0  # of these, while the waiting jobs had a worker; a busy machine may have some
 
 
 class Load:
@@ -330,11 +337,12 @@ class Load:
         for jobs in self.queues.values():
             jobs.start("work", WAITING)
             jobs.add(jobs.added - jobs.answered + 2)
-        self.wait_for("the last job of each queue is done",
-                      lambda: [name for name, jobs in self.queues.items() if not jobs.has_done_last_jobs()])
-        readers = {name: jobs.start("held", WORKED) for name, jobs in self.queues.items()}
+        self.wait_for("the last waiting job is done",
+                      lambda: [name for name, jobs in self.queues.items() if not jobs.has_done_last_job()])
+        readers = [(name, jobs.start("held", (WORKED, WAITING)[parity])) for name, jobs in self.queues.items()
+                   for parity in {0} | {number % 2 for number in jobs.undone()}]
         self.wait_for("the held jobs are listed",
-                      lambda: [name for name, reader in readers.items() if not reader.has_ended])
+                      lambda: [name for name, reader in readers if not reader.has_ended])
         self.run_for(LAST_JOBS_S, lambda: not any(jobs.undone() for jobs in self.queues.values()))
 
 
@@ -355,8 +363,10 @@ def run_load(servers: Servers, runtimes: Runtimes, kills: int,
         load.wait_for_all_programs()
         for kill in range(kills):
             load.fail_over(draw.choice(JOBS_BEFORE_KILL), while_held=kill % 2 == 0)
+        term_after_kills = servers.term()
         load.finish_jobs()
-        counts.elections = servers.term() - first_term
+        last_term = servers.term()
+    counts.elections, counts.late_elections = last_term - first_term, last_term - term_after_kills
     counts.jobs = {name: jobs.counts() for name, jobs in load.queues.items()}
     counts.locks = {name: lock.counts() for name, lock in load.locks.items()}
     return counts

@@ -39,7 +39,7 @@ class LeaderIsKilled(unittest.TestCase):
         """A job that BRPOP has removed exists only in the reply. So on any server, each pop whose reply is
         lost with the leader loses a job."""
         counts = self.counts_of(name)
-        self.assertEqual(counts.lost_waiting, 0)
+        self.assertLessEqual(counts.lost_waiting, open_pops * self.counts.late_elections)
         self.assertLessEqual(counts.lost_worked, open_pops * self.counts.elections)
 
     def check_lock(self, name):
