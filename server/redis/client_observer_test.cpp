@@ -1,5 +1,6 @@
 #include "server/redis/client_connection.hpp"
 #include "server/redis/redis_fixture_test.hpp"
+#include "server/redis/users.hpp"
 
 namespace proa::server {
 namespace {
@@ -26,10 +27,12 @@ struct NotingObserver final : ClientObserver {
 /// One connection without a RedisServer, so that the test reaches it.
 struct ObservedConnection : WholePipelineTest {
   void SetUp() override {
+    context->users = std::make_shared<Users>(*context);
     context->observers.push_back(observer);
     ASSERT_TRUE(layer->listen([this](std::unique_ptr<Stream> stream) {
       connection =
           std::make_shared<ClientConnection>(Session{.server = context}, std::move(stream), [] {});
+      context->users->begin_as_default(connection->session());
       connection->start();
     }));
     client = &connect();

@@ -170,8 +170,9 @@ class NarrowLink:
 class Joining(MembershipTest):
     def start_n2_that_never_catches_up(self, cluster: Cluster) -> NarrowLink:
         until_answered(cluster.client("n1"), "SET", "k", "x" * (1 << 20))
-        # A lag of 1024 entries counts as caught up. Each INCRBYFLOAT is one.
-        cluster.client("n1").pipeline([("INCRBYFLOAT", "n", 1)] * 1100)
+        client = cluster.client("n1")
+        for _ in range(1100):  # a lag of 1024 entries counts as caught up, and a pipeline is one entry
+            client("INCR", "n")
         behind = free_ports(1)[0]
         link = NarrowLink(cluster.member("n2").peers, behind, bytes_max=256 << 10)
         self.addCleanup(link.close)
