@@ -51,7 +51,7 @@ void get_keys_in_slot(Call& call) {
 constexpr auto kSlotCommands = std::to_array<Command>({
     {.name = "cluster|countkeysinslot",
      .arity = 3,
-     .flags = kReadOnly | kDangerous,
+     .flags = kReadOnly,
      .group = Group::cluster,
      .since = "3.0.0",
      .syntax = "slot:integer",
@@ -59,7 +59,7 @@ constexpr auto kSlotCommands = std::to_array<Command>({
      .run = count_keys_in_slot},
     {.name = "cluster|getkeysinslot",
      .arity = 4,
-     .flags = kReadOnly | kDangerous,
+     .flags = kReadOnly,
      .group = Group::cluster,
      .since = "3.0.0",
      .syntax = "slot:integer count:integer",

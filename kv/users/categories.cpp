@@ -39,6 +39,8 @@ constexpr auto kCategoriesByFlag =
 /// The categories that do not follow from the row.
 constexpr auto kCategoriesByName = std::to_array<std::pair<std::string_view, Categories>>(
     {{"asking", category_bits({"fast", "connection"})},
+     {"cluster|countkeysinslot", category_bits({"slow"})},
+     {"cluster|getkeysinslot", category_bits({"slow"})},
      {"lastsave", category_bits({"admin", "fast", "dangerous"})},
      {"readonly", category_bits({"fast", "connection"})},
      {"readwrite", category_bits({"fast", "connection"})},
