@@ -174,10 +174,7 @@ void BatchRunner::begin_replies(const Batch& batch, Replies& replies) {
 
 BatchRunner::Outcome BatchRunner::run(const Batch& batch, std::size_t position, Keyspace::Turn turn,
                                       Replies* replies) {
-  if (position % kStepsPerPrefetch == 0 && batch.arguments.size() > kShortBatchArgumentsMax) {
-    add_keys(batch, position);
-    prefetch();
-  }
+  prefetch_if_long(batch, position);
   const Batch::Step& step = batch.steps[position];
   const Command& command = *step.command;
   if (replies == nullptr && !command.is_entry()) return {};
@@ -240,6 +237,13 @@ std::uint32_t BatchRunner::lap() {
 
 void BatchRunner::add_to_prefetch(const Batch& batch) {
   if (batch.arguments.size() <= kShortBatchArgumentsMax) add_keys(batch, 0);
+}
+
+void BatchRunner::prefetch_if_long(const Batch& batch, std::size_t position) {
+  if (position % kStepsPerPrefetch != 0 || batch.arguments.size() <= kShortBatchArgumentsMax)
+    return;
+  add_keys(batch, position);
+  prefetch();
 }
 
 void BatchRunner::add_keys(const Batch& batch, std::size_t first_step) {

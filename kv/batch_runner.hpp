@@ -49,6 +49,8 @@ class BatchRunner {
   /// call prefetch() before the first runs.
   void add_to_prefetch(const Batch& batch);
   void prefetch() { prefetcher_.run(); }
+  /// Call it before each command that does not run through `apply` or `answer`.
+  void prefetch_if_long(const Batch& batch, std::size_t position);
 
   CommandRunner& commands() { return commands_; }
   const Keyspace::Counts& counts() const { return keys_.counts(); }

@@ -30,6 +30,7 @@ void Drafter::draft(std::span<const Committed> round, Drafts& drafts) {
     --end;
   start_ = scripts_.now();
   round_bytes_ = 0;
+  prefetch_short_batches(round.first(end));
   Journal journal{databases_};
   for (std::size_t position = 0; position < end; ++position) {
     const Committed& entry = round[position];
@@ -48,6 +49,17 @@ void Drafter::draft(std::span<const Committed> round, Drafts& drafts) {
     if (!known && known.error().code == Errc::unsupported_protocol && position + 1 < end)
       return drafts.end_before(position + 1);
   }
+}
+
+void Drafter::prefetch_short_batches(std::span<const Committed> round) {
+  constexpr std::size_t kShortEntryBytesMax = 256;
+  for (const Committed& entry : round.first(std::min(round.size(), Prefetcher::kKeysMax))) {
+    if (entry.command.size() <= kShortEntryBytesMax && !Batch::is_of_level_1(entry.command) &&
+        batch_.decode(entry.command)) {
+      runner_.add_to_prefetch(batch_);
+    }
+  }
+  runner_.prefetch();
 }
 
 Result<void> Drafter::run_old(const Committed& entry) {
@@ -88,6 +100,7 @@ void Drafter::draft_transaction(std::span<const Batch::Step> steps, Keyspace::Tu
   scripts_.begin_transaction();
   std::size_t later_bytes = bytes_of(steps);
   for (const Batch::Step& step : steps) {
+    runner_.prefetch_if_long(batch_, static_cast<std::size_t>(&step - batch_.steps.data()));
     const Args args = batch_.args_of(step);
     later_bytes -= StepWriter::bytes_of(args);
     if (step.command->has(kScript)) {

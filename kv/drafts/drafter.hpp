@@ -24,6 +24,7 @@ class Drafter {
   void draft(std::span<const Committed> round, Drafts& drafts);
 
  private:
+  void prefetch_short_batches(std::span<const Committed> round);
   Result<void> run_old(const Committed& entry);
   SharedBytes draft_batch(const Committed& entry, Journal& journal);
   void draft_transaction(std::span<const Batch::Step> steps, Keyspace::Turn turn, Journal& journal,
