@@ -125,10 +125,10 @@ void Drafter::draft_script(const Batch::Step& step, Keyspace::Turn turn, Journal
                             .writes = writes,
                             .position = result.commands() + 1,
                             .bytes_max = bytes_max - std::min(bytes_max, kReplyStepFramingBytes)};
-  const ScriptRunner::Outcome outcome =
-      scripts_.run({batch_, step, turn, runner_.commands(), &draft});
+  ScriptRunner::Outcome outcome = scripts_.run({batch_, step, turn, runner_.commands(), &draft});
   const std::string microseconds = std::to_string(outcome.microseconds);
-  const std::string reply = outcome.reply.joined();
+  const std::string reply =
+      outcome.reply.inserted.empty() ? std::move(outcome.reply.text) : outcome.reply.joined();
   const std::array<std::string_view, 3> args{kReplyCommand, microseconds, reply};
   if (StepWriter::bytes_of(args) + writes.bytes() > bytes_max) {
     // Not even the error fits. `apply` has one for a script that it finds.

@@ -7,7 +7,9 @@ namespace {
 
 constexpr std::size_t kJournalPageBytes = 512;
 
-std::uintptr_t address_in_text(const char* byte) { return reinterpret_cast<std::uintptr_t>(byte); }
+std::uintptr_t address_in_text(std::span<const char> from) {
+  return reinterpret_cast<std::uintptr_t>(from.data());
+}
 
 bool is_long_string(const Record& record) {
   return record.type() == Type::string && record.text().size() > Record::kShortTextBytesMax;
@@ -31,7 +33,7 @@ void TableJournal::keep(KeyView key, Shared<Record>& record) {
   if (has(key)) return;
   // An image that shares the record may read the string.
   const bool is_counted = record && is_long_string(*record) && record.is_alone();
-  if (is_counted) ++owners_[address_in_text(record->text().data())];
+  if (is_counted) ++owners_[address_in_text(record->text())];
   keys_.records.emplace(Name{key.hash, std::string{key.text}},
                         Kept{std::exchange(record, {}), is_counted});
 }
@@ -43,7 +45,7 @@ void TableJournal::count_replaced(KeyView key, const Record& record) {
 }
 
 std::size_t TableJournal::owners_of(std::string_view text) const {
-  const auto found = owners_.find(address_in_text(text.data()));
+  const auto found = owners_.find(address_in_text(text));
   return found == owners_.end() ? 0 : found->second;
 }
 
@@ -51,7 +53,7 @@ void TableJournal::keep_bytes(std::span<char> text, std::size_t first, std::size
   end = std::min(end, text.size());
   if (first >= end || owners_of({text.data(), text.size()}) == 0) return;
   for (std::size_t at = first - first % kJournalPageBytes; at < end; at += kJournalPageBytes) {
-    const auto [page, is_new] = pages_->try_emplace(address_in_text(&text[at]));
+    const auto [page, is_new] = pages_->try_emplace(address_in_text(text.subspan(at)));
     if (is_new)
       page->second = {&text[at], {&text[at], std::min(kJournalPageBytes, text.size() - at)}};
   }
@@ -69,7 +71,7 @@ void TableJournal::restore_records() {
   if (keys_.cleared) table_.keys_ = *std::move(keys_.cleared);
   for (auto& [name, kept] : keys_.records) {
     if (kept.is_counted) {
-      const auto owners = owners_.find(address_in_text(kept.record->text().data()));
+      const auto owners = owners_.find(address_in_text(kept.record->text()));
       if (--owners->second == 0) owners_.erase(owners);
     }
     const KeyView key{name.text, name.hash};
@@ -96,8 +98,10 @@ Journal::Journal(Databases& databases) : databases_(databases) {
 }
 
 Journal::~Journal() {
+  StoreFacts first = std::move(marks_.front().facts);
   for (; !marks_.empty(); marks_.pop_back())
-    undo();
+    undo_tables();
+  static_cast<StoreFacts&>(databases_) = std::move(first);
   databases_.journal_ = nullptr;
 }
 
@@ -120,6 +124,11 @@ void Journal::detach() {
 }
 
 void Journal::undo() {
+  undo_tables();
+  static_cast<StoreFacts&>(databases_) = marks_.back().facts;
+}
+
+void Journal::undo_tables() {
   detach();
   Mark& last = marks_.back();
   for (const auto& [address, page] : last.pages)
@@ -135,7 +144,6 @@ void Journal::undo() {
     home->keys_ = std::move(keys);
   last.pages.clear();
   last.tables.clear();
-  static_cast<StoreFacts&>(databases_) = last.facts;
 }
 
 }  // namespace proa::kv

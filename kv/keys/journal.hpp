@@ -112,6 +112,7 @@ class Journal {
   };
 
   void detach();
+  void undo_tables();
 
   Databases& databases_;
   JournalOwners owners_ = {};
