@@ -19,7 +19,7 @@ struct ScriptLines final : Logger {
 
 /// In a script, `pass(n)` takes n milliseconds and then calls `meanwhile`.
 class ADraft : public ::testing::Test {
- protected:
+ public:
   ADraft() {
     store.store.set_subscriber_counts([this](const Command&, Args args, ReplyWriter& reply) {
       time = time + std::chrono::milliseconds{std::stoi(std::string{args[2]})};

@@ -14,7 +14,7 @@ namespace proa::kv {
 namespace {
 
 class AJournal : public ::testing::Test {
- protected:
+ public:
   AJournal() {
     databases.log_time = TestStore::kStart;
     databases.has_batches = true;

@@ -26,10 +26,16 @@ std::span<const Shard::Slot> Shard::likely_slots(std::uint32_t hash) const {
 std::size_t Shard::slot_of(KeyView key) const {
   if (slots_.size() <= 1) return 0;
   const std::span<const Slot> likely = likely_slots(key.hash);
-  const Slot& first = is_before(key, likely.front()) ? slots_.front() : likely.front();
-  const Slot& last = is_before(key, likely.back()) ? likely.back() : slots_.back();
-  const Slot* const after = std::upper_bound(&first + 1, &last + 1, key, is_before);
-  return static_cast<std::size_t>(after - slots_.data()) - 1;
+  // Counting has no branch that the processor could mispredict.
+  const Slot* guess = likely.data();
+  for (const Slot& slot : likely.subspan(1))
+    guess += slot.first_hash < key.hash ? 1 : 0;
+  if ((guess == &slots_.front() || guess->first_hash < key.hash) &&
+      (guess == &slots_.back() || key.hash < guess[1].first_hash)) {
+    return static_cast<std::size_t>(guess - slots_.data());
+  }
+  const auto after = std::upper_bound(slots_.begin() + 1, slots_.end(), key, is_before);
+  return static_cast<std::size_t>(after - slots_.begin()) - 1;
 }
 
 const Record* Shard::find(KeyView key) const {

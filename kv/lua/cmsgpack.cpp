@@ -178,7 +178,7 @@ class MsgpackReader {
   std::string_view take(std::uint64_t size) {
     if (size > rest_.size()) raise_error(state_, "Missing bytes in input.");
     work_.count(Work::kStepsPerValue + size);
-    const std::string_view bytes{rest_.data(), size};
+    const std::string_view bytes = rest_.substr(0, size);
     rest_.remove_prefix(size);
     return bytes;
   }

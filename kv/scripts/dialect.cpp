@@ -128,8 +128,10 @@ class Translator {
   /// In Lua 5.1, "\d" is "d" and "\x41" is "x41".
   void add_quoted(std::string_view token) {
     for (std::size_t at = 0; at < token.size(); ++at) {
-      if (token[at] == '\\' && at + 1 < token.size() && kKnownEscapes.contains(token[++at]))
-        text_ += '\\';
+      if (token[at] == '\\' && at + 1 < token.size()) {
+        ++at;
+        if (kKnownEscapes.contains(token[at])) text_ += '\\';
+      }
       text_ += token[at];
     }
   }

@@ -102,7 +102,10 @@ class RightsCheck {
   void add_steps_for(std::string_view name) {
     if (steps_left_ > 0) steps_left_ += kRightsStepsPerByte * (name.size() + 1);
   }
-  bool take_step() { return steps_left_ > 0 && --steps_left_ > 0; }
+  bool take_step() {
+    if (steps_left_ > 0) --steps_left_;
+    return steps_left_ > 0;
+  }
   bool fits(std::string_view pattern, std::string_view name) {
     return take_step() && matches(pattern, name, steps_left_);
   }
