@@ -48,19 +48,18 @@ std::uint64_t random_run() {
 PieceSender::PieceSender(AdminClient& client, ImportDisplay& display, Duration patience)
     : client_(client), display_(display), patience_(patience), run_(random_run()) {}
 
+Result<ImportState> PieceSender::ask_once(const SharedBytes& batch) {
+  if (!leader_) {
+    PROA_TRY(const Server leader, client_.reach_leader());
+    leader_ = leader.address;
+  }
+  return import_state_in(client_.call(*leader_, server::CallKind::import, batch, kImportCallLimit));
+}
+
 /// Repeats the call until it has an answer.
 Result<ImportState> PieceSender::ask(const SharedBytes& batch) {
   while (true) {
-    if (!leader_) {
-      const Result<Server> leader = client_.reach_leader();
-      if (!leader) {
-        PROA_TRY(pause_after(leader.error()));
-        continue;
-      }
-      leader_ = leader->address;
-    }
-    auto state =
-        import_state_in(client_.call(*leader_, server::CallKind::import, batch, kImportCallLimit));
+    Result<ImportState> state = ask_once(batch);
     if (state) return state;
     PROA_TRY(pause_after(state.error()));
   }

@@ -46,6 +46,7 @@ class PieceSender {
     std::future<Result<SharedBytes>> answer = {};
   };
 
+  Result<ImportState> ask_once(const SharedBytes& batch);
   Result<ImportState> ask(const SharedBytes& batch);
   Result<void> pause_after(const Error& error);
   void start(Open& piece);

@@ -29,9 +29,9 @@ std::string text_of_pieces(StreamPieces& pieces, std::uint64_t* offset = nullptr
       text += std::to_string(step.context.database);
       for (const std::string_view word : batch.args_of(step))
         text.append(" ").append(word);
-      text += ";";
+      text += ';';
     }
-    text += "]";
+    text += ']';
   }
   return text;
 }

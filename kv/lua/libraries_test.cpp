@@ -61,8 +61,8 @@ TEST(LuaLibraries, EndALargeResultAtTheLimitOfMemory) {
            "struct.pack(('s'):rep(9), long, long, long, long, long, long, long, long, long)",
            "long:gsub('.+', ('%0'):rep(1e4))",
            "long:match(long)",
-           "local function f() ('ab'):gsub('.', function(c) return c == 'a' and long or f() end) "
-           "end f()",
+           R"(local function f() ('ab'):gsub('.', function(c) return c == 'a' and long or f() end)
+              end f())",
            "long:rep(1e4)",
            "table.concat({long:byte(1, 5000)}, long)",
        }) {

@@ -27,7 +27,7 @@ std::string records_in(std::string_view file) {
   StringSource source{file, 3};
   FileReader reader{source, {}, file.size()};
   if (const auto header = reader.read_header(); !header) return "! " + header.error().detail;
-  for (std::string text;; text += '\1') {
+  for (std::string text;; text += ' ') {
     const auto record = reader.next();
     if (!record) return text + (reader.is_intact() ? "? " : "! ") + record.error().detail;
     text += std::visit(RecordText{reader}, *record);

@@ -19,8 +19,8 @@ class ScriptCommands : public ScriptTest {
 
 TEST_F(ScriptCommands, AScriptSeesItsKeysItsArgumentsAndItsOwnWrites) {
   EXPECT_EQ(redis(Words{"EVAL",
-                        "redis.call('set', KEYS[1], ARGV[1]) redis.call('incr', 'undeclared') "
-                        "return {redis.call('get', KEYS[1]), #KEYS, #ARGV}",
+                        R"(redis.call('set', KEYS[1], ARGV[1]) redis.call('incr', 'undeclared')
+                           return {redis.call('get', KEYS[1]), #KEYS, #ARGV})",
                         "1", "k", "v", "w"}),
             "['v' 1 2]");
   EXPECT_EQ(redis("MGET k undeclared"), "['v' '1']");

@@ -10,7 +10,7 @@
 namespace proa::kv {
 
 class ScriptTest : public testing::Test {
- protected:
+ public:
   std::string eval(std::string body) { return redis(Words{"EVAL", std::move(body), "0"}); }
   /// Without the name of the script and the place.
   std::string error_of(std::string body) {

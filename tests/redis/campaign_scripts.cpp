@@ -32,7 +32,7 @@ const std::string kNoteScript = R"(
   while ARGV[2] == 'loops' do end
   local time = redis.call('TIME')
   return {id, member, time[1] * 1000 + math.floor(time[2] / 1000), redis.call('XLEN', 'notes')})";
-enum NotePart : std::uint8_t { kNoteId, kNoteMember, kNoteTime, kNoteLength };
+enum NotePart : std::uint8_t { note_id, note_member, note_time, note_length };
 
 const std::string kNoteLibrary =
     "#!lua name=notes\nredis.register_function('note', function(KEYS, ARGV)" + kNoteScript +
@@ -43,7 +43,7 @@ bool has_text(const MaybeReply& reply, std::string_view text) {
 }
 bool is_array(const MaybeReply& reply) { return reply && reply->type == resp::ReplyType::array; }
 std::size_t length_in(const resp::ClientReply& note) {
-  return std::stoul(note.elements.at(kNoteLength).text);
+  return std::stoul(note.elements.at(note_length).text);
 }
 
 }  // namespace
@@ -216,11 +216,11 @@ bool CampaignScripts::agrees(const resp::ClientReply& entry, std::size_t length)
     return stage_.violated(who + " was refused or ended, and has written");
   if (!run.reply) return true;
   const std::vector<resp::ClientReply>& told = run.reply->elements;
-  if (told.at(kNoteId).text != id || !id.starts_with(told.at(kNoteTime).text + "-")) {
-    return stage_.violated(who + " replied the id " + told[kNoteId].text + " and the time " +
-                           told.at(kNoteTime).text + ", but the log has " + id);
+  if (told.at(note_id).text != id || !id.starts_with(told.at(note_time).text + "-")) {
+    return stage_.violated(who + " replied the id " + told[note_id].text + " and the time " +
+                           told.at(note_time).text + ", but the log has " + id);
   }
-  if (told.at(kNoteMember).text == fields.at(1).text && length_in(*run.reply) == length)
+  if (told.at(note_member).text == fields.at(1).text && length_in(*run.reply) == length)
     return true;
   return stage_.violated(who + " replied another member or length than the log has");
 }
