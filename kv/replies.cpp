@@ -108,6 +108,10 @@ void ReplyWriter::verbatim(std::string_view text) {
   into_->text.append(kFormat).append(text).append("\r\n");
 }
 
+void ReplyWriter::raw(std::string_view resp) {
+  if (is_wanted()) into_->text.append(resp);
+}
+
 void ReplyWriter::nil() { is_resp3() ? line('_', "") : line('$', "-1"); }
 
 void ReplyWriter::nil_array() { is_resp3() ? line('_', "") : line('*', "-1"); }
@@ -138,6 +142,11 @@ std::string_view Replies::text_of(std::size_t reply) const {
   return std::string_view{bytes.text}.substr(begin, all[reply].end - begin);
 }
 
+std::uint32_t whole_microseconds(std::chrono::nanoseconds time) {
+  const auto rounded = std::chrono::round<std::chrono::microseconds>(time);
+  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(rounded.count(), 0, UINT32_MAX));
+}
+
 // The first byte; End; the text; the number of replies, each with its length and time; the number
 // of inserted strings, each with its distance from the one before and its bytes.
 SharedBytes encode(const Replies& replies) {
@@ -156,7 +165,7 @@ Result<Replies> decode_replies(const SharedBytes& bytes) {
   ByteReader from{bytes};
   const std::uint8_t first = from.u8();
   const std::uint8_t end = from.u8();
-  if (first != kEncodedReplies || end > std::to_underlying(Replies::End::needs_log))
+  if (first != kEncodedReplies || end > std::to_underlying(Replies::End::users_changed))
     return fail(Errc::corrupt, "the replies of another server begin with unknown bytes");
   Replies replies{.bytes = {.text = std::string{text_of(from.varbytes(SIZE_MAX))}},
                   .end = static_cast<Replies::End>(end)};

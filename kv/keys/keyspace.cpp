@@ -31,6 +31,7 @@ bool is_empty_collection(const Record& record) {
 void Keyspace::begin(const Turn& turn) {
   turn_ = turn;
   needs_ = {};
+  may_have_changed_ = false;
 }
 
 Keyspace::Needs Keyspace::end() {
@@ -38,6 +39,11 @@ Keyspace::Needs Keyspace::end() {
   close_all();
   databases_.tidy();
   return needs_;
+}
+
+void Keyspace::end_inner_command(ReplyWriter& next_reply) {
+  end();
+  turn_.reply = &next_reply;
 }
 
 void Keyspace::select(std::uint8_t database) {
@@ -51,6 +57,7 @@ Table& Keyspace::table_to_change() { return databases_.to_change(turn_.database)
 
 bool Keyspace::may_change() {
   needs_.log |= !turn_.may_change;
+  may_have_changed_ = turn_.may_change;
   return turn_.may_change;
 }
 
@@ -74,6 +81,13 @@ bool Keyspace::is_live(const Record& record) {
 const Record* Keyspace::live(KeyView key) {
   const Record* const record = table().find(key);
   return record != nullptr && is_live(*record) ? record : nullptr;
+}
+
+void Keyspace::prefetch(std::span<const std::string_view> keys) {
+  for (const std::string_view key : keys) {
+    if (prefetcher_.takes_keys_of(table())) prefetcher_.add(table(), key);
+  }
+  prefetcher_.run();
 }
 
 const Record* Keyspace::peek(std::string_view key) {
@@ -181,7 +195,8 @@ void Keyspace::close_all() {
   }
 }
 
-std::optional<std::span<char>> Keyspace::write_string(std::string_view key, std::size_t bytes_min) {
+std::optional<std::span<char>> Keyspace::write_string(std::string_view key, std::size_t bytes_min,
+                                                      std::size_t first_changed) {
   if (!may_change()) return std::nullopt;
   PROA_ASSERT(bytes_min <= kStringBytesMax);
   const KeyView wanted{key};
@@ -196,7 +211,7 @@ std::optional<std::span<char>> Keyspace::write_string(std::string_view key, std:
   } else {
     count_use(*record);
   }
-  return table_to_change().edit_text(wanted, turn_.index, bytes_min);
+  return table_to_change().edit_text(wanted, turn_.index, bytes_min, first_changed);
 }
 
 template <class Content>
@@ -395,6 +410,14 @@ const Settings& Keyspace::settings() const { return *databases_.settings; }
 void Keyspace::set_settings(Settings settings) {
   if (may_change()) databases_.settings = std::make_shared<const Settings>(std::move(settings));
 }
+
+const Definitions& Keyspace::definitions() const { return databases_.definitions; }
+
+Definitions* Keyspace::definitions_to_change() {
+  return may_change() ? &databases_.definitions : nullptr;
+}
+
+bool Keyspace::is_following() const { return databases_.is_following(); }
 
 void Keyspace::publish(std::string_view channel, std::string_view text, bool is_sharded) {
   if (may_change()) events_.publish(channel, text, is_sharded);

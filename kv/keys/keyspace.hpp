@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "kv/data/value.hpp"
+#include "kv/definitions.hpp"
 #include "kv/events.hpp"
+#include "kv/keys/prefetcher.hpp"
 #include "kv/keys/record.hpp"
 #include "kv/keys/table.hpp"
 #include "kv/settings.hpp"
@@ -34,7 +36,10 @@ class Keyspace {
   UnixTime now() const { return turn_.now; }
   std::uint8_t database() const { return turn_.database; }
   void select(std::uint8_t database);  ///< until the command ends
+  /// For a command that runs others: ends one of them, so that the next may begin.
+  void end_inner_command(ReplyWriter& next_reply);
 
+  void prefetch(std::span<const std::string_view> keys);  ///< makes their next lookups faster
   /// nullptr: there is no such key. It counts as a use of the key; `peek` does not.
   const Record* find(std::string_view key);
   const Record* peek(std::string_view key);
@@ -48,8 +53,11 @@ class Keyspace {
   /// nullptr inside: there is no such key. Nothing: it has another type, and the reply is written.
   std::optional<const Record*> read_string(std::string_view key);
   /// The bytes of a string, to be changed. Zeros extend it to `bytes_min`, also for an absent key.
-  /// Repeated growth copies little. Valid until the next change of the key. Nothing: as above.
-  std::optional<std::span<char>> write_string(std::string_view key, std::size_t bytes_min);
+  /// Only those from `first_changed` to before `bytes_min` may change, or a draft would not take
+  /// the change back. Repeated growth copies little. Valid until the next change of the key.
+  /// Nothing: as above.
+  std::optional<std::span<char>> write_string(std::string_view key, std::size_t bytes_min,
+                                              std::size_t first_changed);
 
   // These replace a value of any type. With UnixTime{} the key does not expire; with a deadline
   // that has passed it is deleted.
@@ -80,6 +88,9 @@ class Keyspace {
   Garbage& garbage();  ///< for ranges that a command erases
   const Settings& settings() const;
   void set_settings(Settings settings);
+  const Definitions& definitions() const;
+  Definitions* definitions_to_change();  ///< nullptr in a read
+  bool is_following() const;             ///< see kFollowing
   void publish(std::string_view channel, std::string_view text, bool is_sharded);
   // For OBJECT. They differ between the servers, so only replies may depend on them.
   std::int64_t idle_seconds(const Record& record) const {
@@ -115,6 +126,7 @@ class Keyspace {
   Keyspace(Databases& databases, EventCollector& events) : databases_(databases), events_(events) {}
   void begin(const Turn& turn);
   Needs end();
+  bool may_have_changed() const { return may_have_changed_; }  ///< since `begin`
   bool is_unchanged(std::string_view key, std::int64_t version);
   /// Removes at most so many expired keys, and as many fields, the earliest first.
   void erase_due(std::size_t count_max);
@@ -149,8 +161,10 @@ class Keyspace {
   EventCollector& events_;
   Turn turn_ = {};
   Needs needs_ = {};
+  bool may_have_changed_ = false;
   std::vector<Open> opens_ = {};
   Counts counts_ = {};
+  Prefetcher prefetcher_ = {};
   Random usage_random_{0};
 };
 

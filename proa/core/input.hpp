@@ -76,7 +76,11 @@ struct AppendEntriesInfo {
 };
 
 /// Consensus::deadline() has passed. May also come too early: the deadline is checked.
-struct DeadlineReached {};
+struct DeadlineReached {
+  /// A draft or a query has the state machine, within its time. Entries wait for it without a
+  /// stall.
+  bool fsm_has_other_work = false;
+};
 
 /// `count` proposals with consecutive ids, all commands or all barriers.
 struct Proposed {
@@ -256,6 +260,9 @@ struct DigestAgreed {
   StateDigest digest = {};
 };
 
+/// The state machine does not return from Fsm::draft.
+struct DraftHangs {};
+
 /// All inputs of Consensus::step.
 using Input = std::variant<
     DeadlineReached, Proposed, ChangeRequested, ReadRequested, TransferRequested, Persisted,
@@ -265,6 +272,6 @@ using Input = std::variant<
     Replied<RequestPreVoteReply>, Replied<AppendEntriesReply>, Replied<TimeoutNowReply>,
     Replied<InstallSnapshotReply>, SnapshotTaken, LogFilled, SnapshotInstalled, RestoreRequested,
     RestoreClosing, RestoreStored, RestoreEnded, BootstrapRequested, CommitAwaited, EntriesDamaged,
-    DigestRequested, Digested, DigestAgreed>;
+    DigestRequested, Digested, DigestAgreed, DraftHangs>;
 
 }  // namespace proa::core

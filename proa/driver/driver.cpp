@@ -48,21 +48,6 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
       queries_(parts_.runtime, *lanes_.fsm, *this),
       callers_(*this, queries_, parts_.config.inbox_requests_max),
       forwarders_(new_forwarders()),
-      proposer_({.runtime = parts_.runtime,
-                 .inbox = parts_.inbox,
-                 .logs = parts_.logs,
-                 .requests_max = parts_.config.inbox_requests_max,
-                 .bytes_max = parts_.config.inbox_bytes_max,
-                 .sizes = parts_.round_sizes,
-                 .metrics = parts_.config.metrics,
-                 .logger = parts_.config.logger,
-                 .data_watch = &data_watch_},
-                {.core = core_,
-                 .log_cache = log_cache_,
-                 .callers = callers_,
-                 .clock = *clock_,
-                 .turn = *this,
-                 .forwarder = forwarders_ ? &forwarders_->commands : nullptr}),
       digester_({.runtime = parts_.runtime,
                  .logger = parts_.config.logger,
                  .interval = parts_.config.digest_interval},
@@ -80,6 +65,28 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
                 .reader_lane = *lanes_.fsm_reader,
                 .turn = *this,
                 .digester = &digester_}),
+      drafter_({.runtime = parts_.runtime, .fsm = parts_.fsm, .sizes = parts_.round_sizes},
+               {.config = parts_.config,
+                .core = core_,
+                .applier = applier_,
+                .clock = *clock_,
+                .turn = *this}),
+      proposer_({.runtime = parts_.runtime,
+                 .inbox = parts_.inbox,
+                 .logs = parts_.logs,
+                 .requests_max = parts_.config.inbox_requests_max,
+                 .bytes_max = parts_.config.inbox_bytes_max,
+                 .sizes = parts_.round_sizes,
+                 .metrics = parts_.config.metrics,
+                 .logger = parts_.config.logger,
+                 .data_watch = &data_watch_},
+                {.core = core_,
+                 .log_cache = log_cache_,
+                 .callers = callers_,
+                 .clock = *clock_,
+                 .drafter = drafter_,
+                 .turn = *this,
+                 .forwarder = forwarders_ ? &forwarders_->commands : nullptr}),
       snapshot_taker_({.runtime = parts_.runtime,
                        .fsm = parts_.fsm,
                        .snapshots = parts_.snapshots,
@@ -125,11 +132,7 @@ Driver::Driver(DriverParts parts, std::shared_ptr<Listener> listener)
               .clock = *clock_,
               .turn = *this},
              parts_.transport),
-      deadline_(parts_.runtime,
-                [this] {
-                  state_metrics_.on_deadline();
-                  step(core::DeadlineReached{});
-                }),
+      deadline_(parts_.runtime, [this] { on_deadline(); }),
       leave_by_(parts_.runtime, [this] { on_leave_by(); }) {
   applier_.restored(std::max(parts_.applied, view_.snapshot.index));
   callers_.applied_up_to(applier_.applied());
@@ -145,6 +148,7 @@ std::unique_ptr<Driver::Forwarders> Driver::new_forwarders() {
                  .bytes_max = parts_.config.inbox_bytes_max,
                  .apply_entries_max = parts_.config.apply_entries_max,
                  .leader_wait = parts_.config.leader_wait,
+                 .draft_timeout = parts_.config.draft_timeout,
                  .leader_responds = parts_.config.responses != nullptr},
                 {.core = core_, .callers = callers_, .turn = *this, .leader = leader}},
       .calls{parts_.runtime,
@@ -169,7 +173,7 @@ Result<void> Driver::start() {
 }
 
 void Driver::step(const core::Input& input) {
-  if (!running()) return;
+  if (!running() || drafter_.defers(input)) return;
   const Instant now = parts_.runtime->now();
   core_.step(now, input);
   if (!carrying_out_ || !std::holds_alternative<core::EntriesSent>(input)) request_turn(now);

@@ -9,6 +9,7 @@
 #include "proa/driver/callers/inbox.hpp"
 #include "proa/driver/callers/pending_callers.hpp"
 #include "proa/driver/callers/queries.hpp"
+#include "proa/driver/callers/query_watch.hpp"
 #include "proa/driver/forward/call_forwarder.hpp"
 #include "proa/driver/forward/command_forwarder.hpp"
 #include "proa/driver/forward/follower_order.hpp"
@@ -20,6 +21,7 @@
 #include "proa/driver/peers/open_requests.hpp"
 #include "proa/driver/peers/peer_links.hpp"
 #include "proa/driver/rounds/cluster_clock.hpp"
+#include "proa/driver/rounds/drafter.hpp"
 #include "proa/driver/rounds/proposer.hpp"
 #include "proa/driver/snapshots/snapshot_installer.hpp"
 #include "proa/driver/snapshots/snapshot_taker.hpp"
@@ -151,6 +153,7 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   void read_log_time();
   void follow_view(Instant now);
   void start_restores(const core::Effects& effects);
+  void on_deadline();
   void drop_unwanted(Instant now);
 
   // driver_calls.cpp
@@ -217,12 +220,14 @@ class Driver final : public std::enable_shared_from_this<Driver>,
   DataWatch data_watch_{
       {parts_.runtime, parts_.logs, parts_.stable, parts_.config.logger}, *lanes_.reader, *this};
   Queries queries_;
+  QueryWatch query_watch_;
   PendingCallers callers_;
   FollowerOrder follower_order_;
   std::unique_ptr<Forwarders> forwarders_;  ///< nullptr: callers must ask the leader themselves
-  Proposer proposer_;
   Digester digester_;
   Applier applier_;
+  Drafter drafter_;
+  Proposer proposer_;
   SnapshotTaker snapshot_taker_;
   SnapshotPause snapshot_pause_;
   SnapshotInstaller installer_;

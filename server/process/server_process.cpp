@@ -5,10 +5,13 @@
 
 #include "proa/transport/net_transport.hpp"
 #include "server/admin/call_kinds.hpp"
+#include "server/process/export_service.hpp"
+#include "server/process/import_service.hpp"
 #include "server/process/memory.hpp"
 #include "server/process/redis_options.hpp"
 #include "server/process/startup_replica.hpp"
 #include "server/process/version.hpp"
+#include "server/redis/server_context.hpp"
 
 namespace proa::server {
 namespace {
@@ -24,16 +27,18 @@ void on_loop(Runtime& runtime, Fn<void()> task) { runtime.run_on_loop(task); }
 
 std::shared_ptr<kv::Store> make_store(const std::shared_ptr<Runtime>& runtime,
                                       std::uint64_t capacity,
-                                      const std::shared_ptr<Fn<void(Error)>>& failed) {
+                                      const std::shared_ptr<Fn<void(Error)>>& failed,
+                                      std::shared_ptr<Logger> logger) {
   auto stopped = [weak = std::weak_ptr{runtime}, failed](Error why) {
     if (const auto alive = weak.lock())
       alive->loop().post([failed, why = std::move(why)] { (*failed)(why); });
   };
   // The runtime outlives the node and the replica, which alone run commands.
-  return std::make_shared<kv::Store>(kv::Store::Options{
-      .stopped = std::move(stopped), .capacity = capacity, .clock = [clock = runtime.get()] {
-        return clock->now();
-      }});
+  return std::make_shared<kv::Store>(
+      kv::Store::Options{.stopped = std::move(stopped),
+                         .capacity = capacity,
+                         .clock = [clock = runtime.get()] { return clock->now(); },
+                         .logger = std::move(logger)});
 }
 
 }  // namespace
@@ -61,6 +66,7 @@ ServerProcess::~ServerProcess() {
   redis_.reset();
   if (runtime_ != nullptr)
     on_loop(*runtime_, [this] {
+      members_->stop();
       membership_.reset();
       if (first_start_ != nullptr) first_start_->stop();
       first_start_.reset();
@@ -129,7 +135,7 @@ Result<void> ServerProcess::start_redis() {
       runtime_, ports_.clients,
       std::make_shared<StartupReplica>(runtime_, data_->identity().id(),
                                        [this] { return startup(); }),
-      redis_options(settings_, ports_.clients_max, logger_));
+      redis_options(settings_, ports_.clients_max, members_, logger_));
   return redis_->start();
 }
 
@@ -217,7 +223,7 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
   disk_bytes_ = storage.logs->disk_bytes();
   failed_ = std::make_shared<Fn<void(Error)>>(std::move(failed));
   const MemoryLimits limits = memory_limits(settings_.memory_limit);
-  store_ = make_store(runtime_, limits.capacity, failed_);
+  store_ = make_store(runtime_, limits.capacity, failed_, logger_);
   const auto memory = std::make_shared<MemoryBudget>(store_, limits);
   forward_writes(config, memory);
   const std::shared_ptr<CallPort> calls = calls_->port();
@@ -252,7 +258,12 @@ Result<void> ServerProcess::run(Fn<void(Error)> failed) {
                                   .calls = calls,
                                   .memory = memory});
   replica_->serve(*calls_);
+  on_loop(*runtime_, [this] {
+    serve_imports(*calls_, replica_);
+    serve_exports(*calls_, runtime_, replica_);
+  });
   redis_->set_replica(replica_);
+  on_loop(*runtime_, [this] { watch_members(); });
   if (http_ == nullptr) return {};
   http_->run(*raft_, config.local_id, calls_to_members());
   return {};
@@ -267,6 +278,15 @@ void ServerProcess::follow_membership() {
                                                                      .addresses = *addresses_,
                                                                      .logger = logger_,
                                                                      .failed = failed_});
+}
+
+void ServerProcess::watch_members() {
+  members_->run({.runtime = runtime_,
+                 .raft = *raft_,
+                 .calls = calls_to_members(),
+                 .self = data_->identity().id(),
+                 .address = parts_of(ports_.clients->local_address().value)},
+                *calls_);
 }
 
 void ServerProcess::when_caught_up(Fn<void()> done) {

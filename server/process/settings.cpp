@@ -5,20 +5,16 @@
 #include <charconv>
 #include <filesystem>
 #include <memory>
+#include <ranges>
 
+#include "proa/base/detail/ascii.hpp"
 #include "proa/base/host_port.hpp"
 #include "server/admin/identity.hpp"
+#include "server/process/setting_values.hpp"
+#include "server/redis/members.hpp"
 
 namespace proa::server {
 namespace {
-
-Failure invalid(std::string detail) { return refused(Errc::invalid_config, std::move(detail)); }
-
-char in_lower_case(char letter) {
-  return letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
-}
-
-std::string in_quotes(std::string_view text) { return "'" + std::string{text} + "'"; }
 
 Result<void> set_name(Settings& settings, std::string_view value) {
   PROA_TRY(check_name(value));
@@ -58,13 +54,43 @@ Result<void> set_cluster(Settings& settings, std::string_view value) {
   return {};
 }
 
-Result<std::string> parse_address(std::string_view value) {
-  PROA_TRY(parse_host_port(value));
-  return std::string{value};
-}
-
 Result<void> set_listen(Settings& settings, std::string_view value) {
   PROA_TRY(settings.listen, parse_address(value));
+  return {};
+}
+
+/// Replies and messages for clients separate words by blanks and commas.
+bool is_one_word(std::string_view text, std::size_t bytes_max) {
+  const auto is_plain = [](char letter) { return letter > ' ' && letter <= '~' && letter != ','; };
+  return !text.empty() && text.size() <= bytes_max && std::ranges::all_of(text, is_plain);
+}
+
+Result<void> set_announce(Settings& settings, std::string_view value) {
+  constexpr std::size_t kHostBytesMax = 255;
+  if (value.empty()) return {};
+  PROA_TRY(const HostPort address, parse_host_port(value));
+  if (is_unspecified(address.host) || !is_one_word(address.host, kHostBytesMax) ||
+      address.host.find_first_of("/@") != std::string::npos || address.port == 0) {
+    return invalid("no client can connect to " + in_quotes(value) +
+                   "; give the host and the port at which clients reach this server");
+  }
+  settings.announce = value;
+  return {};
+}
+
+Result<void> set_service_names(Settings& settings, std::string_view value) {
+  if (value.empty()) return {};
+  settings.service_names.clear();
+  for (const auto part : std::views::split(value, ',')) {
+    const std::string_view name{part};
+    if (!is_one_word(name, kServiceNameBytesMax)) {
+      return invalid(in_quotes(name) + " is not a name; write 1 to " +
+                     std::to_string(kServiceNameBytesMax) +
+                     " letters, digits or signs without blanks, and commas between the names");
+    }
+    if (!std::ranges::contains(settings.service_names, name))
+      settings.service_names.emplace_back(name);
+  }
   return {};
 }
 
@@ -187,13 +213,22 @@ Result<Enumeration> one_of(const std::array<std::pair<std::string_view, Enumerat
 Result<bool> parse_switch(std::string_view value) {
   constexpr std::array<std::pair<std::string_view, bool>, 6> kWords{
       {{"true", true}, {"yes", true}, {"1", true}, {"false", false}, {"no", false}, {"0", false}}};
-  std::string word{value};
-  std::ranges::transform(word, word.begin(), in_lower_case);
+  const std::string word = to_lower(value);
   return one_of(kWords, word.empty() ? "false" : word);
 }
 
 Result<void> set_trust_network(Settings& settings, std::string_view value) {
   PROA_TRY(settings.trust_network, parse_switch(value));
+  return {};
+}
+
+Result<void> set_unlock_default_user(Settings& settings, std::string_view value) {
+  PROA_TRY(settings.unlock_default_user, parse_switch(value));
+  if (settings.unlock_default_user) {
+    settings.warnings.emplace_back(
+        "--unlock-default-user gives clients of this machine the user default with all rights; "
+        "correct the users with ACL SETUSER, then start this server without it");
+  }
   return {};
 }
 
@@ -210,8 +245,7 @@ Result<void> set_log_level(Settings& settings, std::string_view value) {
       {"warn", LogLevel::warn},
       {"error", LogLevel::error},
   }};
-  std::string word{value};
-  std::ranges::transform(word, word.begin(), in_lower_case);
+  const std::string word = to_lower(value);
   PROA_TRY(settings.log_level,
            one_of(kLevels, word == "warning" ? "warn" : word));  // as in the log
   return {};
@@ -242,11 +276,23 @@ constexpr auto kSettings = std::to_array<Setting>({
      "give all servers the same list, in the same order",
      set_cluster},
     {"listen", "HOST:PORT", "address for Redis clients (127.0.0.1:7400)", set_listen},
+    {"announce", "HOST:PORT",
+     "address that clients in sentinel or cluster mode are given for this server (as --listen; "
+     "for 0.0.0.0 the host of this server in --cluster)",
+     set_announce},
+    {"service_names", "NAME,...",
+     "names for clients in sentinel mode; only those that look for theirs in SENTINEL MASTERS, as "
+     "redis-py does, need it here (mymaster)",
+     set_service_names},
     {"password", "TEXT",
      "password of Redis clients; other users of this machine can read a flag, so prefer the "
      "environment or a file (none: only clients of this machine are served)",
      set_password},
     {"password_file", "FILE", "file with the password of Redis clients", set_password_file},
+    {"unlock_default_user", "",
+     "let clients of this machine use the user default as if ACL SETUSER had never changed it; for "
+     "an operator who is locked out",
+     set_unlock_default_user},
     {"client_tls", "DIR",
      "encrypt connections of Redis clients (rediss://), with tls.crt and tls.key of this directory",
      set_client_tls},
@@ -408,65 +454,6 @@ Result<Settings> make_settings(const Values& flags, const Values& environment, c
   }
   PROA_TRY(check_whole(settings));
   return settings;
-}
-
-Result<Duration> parse_duration(std::string_view text) {
-  std::int64_t number = 0;
-  const char* const end = std::to_address(text.end());
-  const auto [stopped, error] = std::from_chars(std::to_address(text.begin()), end, number);
-  const std::string_view unit{stopped, static_cast<std::size_t>(end - stopped)};
-  constexpr std::int64_t kMost = 1'000'000;
-  if (error == std::errc{} && number >= 0 && number <= kMost) {
-    if (unit == "us") return Duration{std::chrono::microseconds{number}};
-    if (unit == "ms") return Duration{std::chrono::milliseconds{number}};
-    if (unit == "s") return Duration{std::chrono::seconds{number}};
-    if (unit == "m") return Duration{std::chrono::minutes{number}};
-  }
-  return invalid(in_quotes(text) +
-                 " is not a time; write a number up to 1000000 and a unit (us, ms, s or m), for "
-                 "example 250ms");
-}
-
-Result<std::uint64_t> parse_bytes(std::string_view text) {
-  constexpr std::array<std::pair<std::string_view, unsigned>, 5> kUnits{
-      {{"", 0}, {"b", 0}, {"kb", 10}, {"mb", 20}, {"gb", 30}}};
-  std::uint64_t number = 0;
-  const char* const end = std::to_address(text.end());
-  const auto [stopped, error] = std::from_chars(std::to_address(text.begin()), end, number);
-  std::string unit{stopped, static_cast<std::size_t>(end - stopped)};
-  std::ranges::transform(unit, unit.begin(), in_lower_case);
-  constexpr std::uint64_t kMost = std::uint64_t{1} << 33;  // of the largest unit, 2^63 bytes
-  const auto* const found = std::ranges::find(kUnits, std::string_view{unit},
-                                              &std::pair<std::string_view, unsigned>::first);
-  if (error == std::errc{} && found != kUnits.end() && number <= (kMost << 30) >> found->second) {
-    return number << found->second;
-  }
-  return invalid(in_quotes(text) +
-                 " is not a size; write a number of bytes, or one with the unit kb, mb or gb, for "
-                 "example 512mb");
-}
-
-Result<std::vector<ListedServer>> parse_cluster(std::string_view text) {
-  std::vector<ListedServer> cluster;
-  while (!text.empty()) {
-    const std::string_view item = text.substr(0, text.find(','));
-    text.remove_prefix(std::min(text.size(), item.size() + 1));
-    const std::size_t equals = item.find('=');
-    if (equals == std::string_view::npos) {
-      return invalid(in_quotes(item) +
-                     " is not a server; write name=host:port for each server, separated by commas");
-    }
-    ListedServer listed{.name = std::string{item.substr(0, equals)}};
-    PROA_TRY(check_name(listed.name));
-    PROA_TRY(listed.address.value, parse_address(item.substr(equals + 1)));
-    for (const ListedServer& other : cluster) {
-      if (other.name == listed.name || other.address == listed.address)
-        return invalid(std::string{item} + " repeats the name or the address of another server");
-    }
-    cluster.push_back(std::move(listed));
-  }
-  if (cluster.empty()) return invalid("the list is empty; write name=host:port for each server");
-  return cluster;
 }
 
 }  // namespace proa::server

@@ -5,6 +5,7 @@
 #include "server/redis/client_connection.hpp"
 #include "server/redis/counted_replies.hpp"
 #include "server/redis/error_text.hpp"
+#include "server/redis/users.hpp"
 
 namespace proa::server {
 
@@ -45,7 +46,7 @@ void BatchRunner::send() {
 }
 
 void BatchRunner::submit() {
-  SharedBytes encoded = batch_.encode(part_, session_.origin);
+  SharedBytes encoded = batch_.encode(part_, session_);
   if (!part_.counts_subscribers) return submit(std::move(encoded), await_answer());
   state_ = State::awaits_turn;
   auto on_counted = [weak = session_.connection->weak_from_this(), this, ticket = ticket_,
@@ -75,7 +76,8 @@ void BatchRunner::submit(SharedBytes encoded, ReplyDone done) {
     replica.read({.batch = std::move(encoded),
                   .done = std::move(done),
                   .commands = part_.commands,
-                  .is_fast = batch_.is_fast(part_)});
+                  .is_fast = batch_.is_fast(part_),
+                  .has_script = part_.has_script});
   }
 }
 
@@ -117,9 +119,9 @@ void BatchRunner::pass_answer() {
 void BatchRunner::pass_replies(kv::Replies replies) {
   using End = kv::Replies::End;
   if (replies.end == End::out_of_memory) return batch_.on_out_of_memory(part_);
-  const std::size_t needed = part_.is_entry ? part_.commands : part_.first_commands;
+  if (replies.end == End::users_changed) return check_rights_again();
   if (replies.end == End::watched_changed ? !batch_.has_watched_keys()
-                                          : replies.all.size() < needed) {
+                                          : !batch_.may_end_after(part_, replies.all.size())) {
     return pass_failure({.code = Errc::protocol_error,
                          .outcome = part_.is_entry ? Outcome::unknown : Outcome::not_executed,
                          .detail = "the leader has sent too few replies"});
@@ -127,8 +129,24 @@ void BatchRunner::pass_replies(kv::Replies replies) {
   if (part_.slow_reads > 0) batch_.on_answered(part_, replies.bytes.size());
   if (part_.is_entry) drop_refused_reads(replies, part_.commands_to_last_write);
   clock_.on_executed(batch_.front().arrived_at, std::max<std::size_t>(replies.all.size(), 1));
+  // The requests behind a script do not pay for its time.
+  if (part_.has_script) clock_.restart(session_.server->runtime->now());
   order_.begin(std::move(replies), part_);
   order_.go_on();
+}
+
+/// The store has run nothing of the part, because the users have changed since it was checked.
+void BatchRunner::check_rights_again() {
+  if (refusal_ != nullptr) return pass_failure(*refusal_);
+  state_ = State::awaits_turn;
+  Users& users = *session_.server->users;
+  users.catch_up([weak = session_.connection->weak_from_this(), this, &users,
+                  ticket = ticket_](const Result<void>& caught_up) {
+    const auto alive = weak.lock();
+    if (alive == nullptr || ticket != ticket_) return;
+    const Result<void> allowed = caught_up ? users.check_open_requests(session_) : caught_up;
+    allowed ? submit() : set_answer(fail(allowed.error()));
+  });
 }
 
 // go-redis sends a whole pipeline again if its first reply is CLUSTERDOWN or TRYAGAIN. A write of

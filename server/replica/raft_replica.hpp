@@ -25,8 +25,8 @@ struct RaftReplicaParts {
 };
 
 /// The replicated store behind the Raft node of this process. It connects its parts: Writes, Reads,
-/// FollowerReads, Interests, SubscriberReports, Expirer and Evictor. Threads: the loop, unless a
-/// function says otherwise.
+/// FollowerReads, Interests, SubscriberReports, ScriptKills, Expirer and Evictor. Threads: the
+/// loop, unless a function says otherwise.
 class RaftReplica final : public Replica, public std::enable_shared_from_this<RaftReplica> {
  public:
   /// Any thread but a lane, as is the destructor.
@@ -45,6 +45,8 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void set_listener(Fn<void(const kv::Events&)> listener) override;
   void set_interest(kv::Interest interest) override;
   std::shared_ptr<const kv::Settings> settings() const override { return parts_.store->settings(); }
+  std::shared_ptr<const kv::Hash> users() const override { return parts_.store->users(); }
+  void await_acknowledged(Fn<void(Result<void>)> done) override;
   ReplicaStatus status() const override;
   bool leads() const override;
   std::uint64_t stored_bytes() const override { return parts_.store->bytes(); }
@@ -55,9 +57,11 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
     return forwarded_bytes_ == nullptr ? 0 : *forwarded_bytes_;
   }
   void snapshot(Fn<void(Result<void>)> done) override;
+  Result<std::unique_ptr<Export>> begin_export(kv::rdb::Contents contents) override;
   void set_subscribers(TopicKind kind, const std::string& name, std::uint32_t count) override;
   void confirm_subscribers(ReplyDone done) override;
   void count_subscribers(const SharedBytes& questions, ReplyDone done) override;
+  void kill_script(Fn<void(Result<bool>)> done) override;
 
  private:
   struct Running;
@@ -67,6 +71,7 @@ class RaftReplica final : public Replica, public std::enable_shared_from_this<Ra
   void start();
   void on_raft_event();
   void on_store_events(const kv::Events& events);
+  void follow_script_limit();
   void set_view_of_memory(Term led);
   void catch_up(Fn<void()> then);
 

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "kv/events.hpp"
@@ -15,6 +17,7 @@
 #include "proa/base/fn.hpp"
 #include "proa/base/result.hpp"
 #include "proa/node/status.hpp"
+#include "server/replica/exports.hpp"
 #include "server/replica/topic.hpp"
 
 namespace proa::server {
@@ -22,6 +25,12 @@ namespace proa::server {
 /// How long a read or write looks for a leader that takes it. With the default time limits,
 /// an election ends sooner. Clients must have their reply after 2.5 s.
 constexpr Duration kLeaderWait = std::chrono::seconds{2};
+
+/// The time limits for requests allow for a script with the default limit. They grow by this time.
+inline Duration raised_script_time(const kv::Settings& settings) {
+  static const std::uint64_t usual = kv::Settings{}.script_milliseconds_max;
+  return std::chrono::milliseconds{std::max(settings.script_milliseconds_max, usual) - usual};
+}
 
 /// For requests that wait until Raft runs.
 struct WaitingLimits {
@@ -32,7 +41,8 @@ struct WaitingLimits {
 
 using ReplyDone = Fn<void(Result<kv::Replies>)>;
 
-/// An encoded kv::Batch that becomes an entry of the log.
+/// An encoded kv::Batch that becomes an entry of the log. If it has a script, perhaps only its
+/// first commands run and are answered.
 struct Write {
   SharedBytes batch = {};
   ReplyDone done = {};
@@ -55,6 +65,7 @@ struct Read {
   ReplyDone done = {};
   std::size_t commands = 1;
   bool is_fast = false;  ///< all its commands are
+  bool has_script = false;
   From from = From::any_store;
 };
 
@@ -100,6 +111,20 @@ class Replica {
   /// It holds for all entries that a later read from the own store does not see.
   virtual void set_interest(kv::Interest interest) = 0;
   virtual std::shared_ptr<const kv::Settings> settings() const = 0;  ///< as applied here
+  /// As applied here, see kv::Definitions::of. nullptr: this server has no data yet.
+  virtual std::shared_ptr<const kv::Hash> users() const { return nullptr; }
+  /// `done` runs once, on the loop, maybe inside this call. Without an error, this server has
+  /// applied all writes that were acknowledged before the call. The caller limits the time.
+  virtual void await_acknowledged(Fn<void(Result<void>)> done) {
+    read({.batch = kv::BatchWriter{}.take(),
+          .done =
+              [done = std::move(done)](const Result<kv::Replies>& replies) mutable {
+                done(replies ? Result<void>{} : fail(replies.error()));
+              },
+          .commands = 0,
+          .is_fast = true,
+          .from = Read::From::own_store});
+  }
   virtual ReplicaStatus status() const = 0;
   virtual bool leads() const { return status().role == Role::leader; }
   /// An estimate of the memory that keys and values use on this server. Quick.
@@ -114,6 +139,10 @@ class Replica {
   virtual void snapshot(Fn<void(Result<void>)> done) {
     done(refused(Errc::not_leader, "this server is starting"));
   }
+  /// Errors: not_leader, the server is starting; those of Exports::begin.
+  virtual Result<std::unique_ptr<Export>> begin_export(kv::rdb::Contents /*contents*/) {
+    return refused(Errc::not_leader, "this server is starting");
+  }
   /// So many clients of this server now listen to the topic. The leader is told soon.
   virtual void set_subscribers(TopicKind /*kind*/, const std::string& /*name*/,
                                std::uint32_t /*count*/) {}
@@ -125,6 +154,9 @@ class Replica {
   virtual void count_subscribers(const SharedBytes& /*questions*/, ReplyDone done) {
     done(fail(cause_of_delay()));
   }
+  /// Ends a long script that runs on this server or on the leader. `done` learns whether there was
+  /// one. It runs once, on the loop, maybe inside this call. Errors: the leader was not reached.
+  virtual void kill_script(Fn<void(Result<bool>)> done) { done(false); }
   /// `next` gets all later requests. Passes those on that wait here, the listener and the
   /// interest.
   virtual void hand_over(Replica& /*next*/) {}

@@ -48,6 +48,7 @@ class Oracle : public testing::CommandChecker {
   /// A state machine of level `has` gets a command or a snapshot of level `needs`.
   void check_level(std::uint64_t needs, std::uint64_t has) const;
   void uses_foreign_storage() const;
+  void check_draft(const Committed& entry, const Appended& before) const;
 
   /// The state for a restore by a user. It counts more commands than any state before, so counts
   /// never decrease.
@@ -100,6 +101,7 @@ class AppendFsm final : public Fsm {
   /// `restore`: of a leader's snapshot. It leaves a wrong state, and the next restore succeeds.
   enum class Step : std::uint8_t { snapshot, write, restore };
   void fail_if(std::function<bool(Step)> fails) { fails_ = std::move(fails); }
+  void on_draft(std::function<void()> hook) { on_draft_ = std::move(hook); }
   /// A failed restore then leaves the state as it is.
   void detect_damage() { detects_damage_ = true; }
   void say_is_copy() { says_is_copy_ = true; }  ///< its snapshots are copies in any case
@@ -120,6 +122,8 @@ class AppendFsm final : public Fsm {
   LogIndex durable_index() const override { return durable_; }
   bool restore_detects_damage() const override { return detects_damage_; }
   Result<std::uint64_t> claim_storage(std::uint64_t owner) override;
+  bool needs_draft(ByteView command) const override;
+  void draft(std::span<const Committed> round, Drafts& drafts) override;
   DigestTask digest() override;
 
   /// The content of a snapshot of this state.
@@ -146,6 +150,7 @@ class AppendFsm final : public Fsm {
   std::uint64_t name_ = 0;
   bool is_wrong_ = false;
   std::function<bool(Step)> fails_ = [](Step) { return false; };
+  std::function<void()> on_draft_ = [] {};
   bool detects_damage_ = false;
   bool says_is_copy_ = false;
   bool is_foreign_ = false;  ///< its storage has another owner
